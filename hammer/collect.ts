@@ -62,12 +62,26 @@ export async function collectFinalState(
   recorder.record({ type: 'stock', stock });
 }
 
-export async function readPayments({ stripe, payment }: Product): Promise<{
+export async function readPayments(product: Product): Promise<{
   readonly lines: readonly PaymentLine[];
   readonly changes: readonly ProviderChanges[];
 }> {
+  const { stripe, payment } = product;
   const lines = stripe?.ledger() ?? (await readLedger<PaymentLine>(payment));
-  return { lines, changes: stripe?.changes() ?? [] };
+  return { lines, changes: stripe?.changes() ?? (await demoDisputes(product)) };
+}
+
+/** The demo's ledger does not show them. */
+async function demoDisputes({ payment, shop }: Product): Promise<ProviderChanges[]> {
+  const changes: ProviderChanges[] = [];
+  await inParallel([...(shop?.disputed ?? [])], async (orderId) => {
+    const url = `${payment}/charges/${orderId}:pay`;
+    const { dispute } = await untilRead<Pick<OrderDocument, 'dispute'>>(url);
+    if (dispute === null) return;
+    const standing = { ...dispute, hasTakenMoney: true };
+    changes.push({ orderId, dispute: standing, failedRefunds: [], paidByHand: 0 });
+  });
+  return changes;
 }
 
 /** Reads an order and its refunds as its own tenant and as every other tenant. */

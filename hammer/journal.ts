@@ -90,6 +90,22 @@ export interface StepLine {
   readonly orderId: string;
 }
 
+/** What can happen to an order while one of its steps is in review. `404` is the response to a poll. */
+export const REVIEW_EVENTS = ['full refund', 'dispute', 'cancel', '404', 'partial refund'] as const;
+export type ReviewEvent = (typeof REVIEW_EVENTS)[number];
+
+export interface ReviewEntry {
+  readonly type: 'review';
+  readonly orderId: string;
+  readonly event: ReviewEvent;
+  /** False if the event may not have happened. */
+  readonly isCertain: boolean;
+  /** Whether the order showed the refund or the dispute before the review passed. */
+  readonly isShown: boolean;
+  /** ISO 8601. Until then, no call of the step has succeeded. */
+  readonly passedAt: string;
+}
+
 export interface Stock {
   readonly sku: string;
   readonly onHand: number;
@@ -112,8 +128,10 @@ export interface OrderDocument {
   readonly reason: string | null;
   readonly nextAction?: { readonly url?: string } | null;
   readonly returnable?: Units;
+  readonly updatedAt?: string;
   readonly steps: readonly {
     readonly name: string;
+    readonly state: string;
     readonly compensationState: string;
     readonly waitingSince?: string;
   }[];
@@ -210,12 +228,18 @@ export type Entry =
       readonly seed: string;
       readonly minutes: number;
       readonly attentionAfterMs: number;
+      readonly stepDeadlineMs: number;
     }
   | { readonly type: 'phase'; readonly name: string }
   | Invoke
   | ResponseEntry
   | NoResponseEntry
   | FaultEdge
+  | ReviewEntry
+  /** A fault has cancelled, terminated or reset the order's workflow. */
+  | { readonly type: 'interference'; readonly orderId: string }
+  /** One of the shop's services is down for this order. */
+  | { readonly type: 'shop-outage'; readonly orderId: string }
   /** An order that was still open at the end of the recovery phase. */
   | { readonly type: 'unfinished'; readonly orderId: string; readonly status: string }
   /** A workflow run whose history the product's workers cannot replay. */

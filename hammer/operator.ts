@@ -57,7 +57,10 @@ export function createOperator(product: Product, clients: Clients, seed: string)
 
   async function help(document: OrderDocument, step: string): Promise<void> {
     const { orderId } = document;
-    if (step.startsWith('custom#') || random.chance(0.65))
+    // The only disputes of open orders are those from a review, which stay open.
+    if (step === 'payment' && document.dispute !== null)
+      await tell('resolve-undo', orderId, step, 'the bank has returned the money');
+    else if (step.startsWith('custom#') || random.chance(0.65))
       await tell('retry-undo', orderId, step, 'the service is fixed');
     // Resolve only after a certain success. Otherwise a cancelled order could keep its money.
     else if (await settleByHand(document, step))

@@ -82,7 +82,7 @@ export interface Product {
   /** Undefined if the payment service is the demo one. */
   readonly stripe: Stripe | undefined;
   /** Undefined in a run without the shop's own steps. */
-  readonly shop: ShopServices | undefined;
+  readonly shop: (ShopServices & { readonly disputed: ReadonlySet<string> }) | undefined;
   readonly temporalAddress: string;
   readonly links: Readonly<Record<LinkName, TcpProxy>>;
   readonly tokenOf: (tenant: Tenant | 'operator') => string;

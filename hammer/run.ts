@@ -19,6 +19,8 @@ import { collectFinalState } from './collect.js';
 import { AS_WORKER, createFaultControl } from './downstream.js';
 import { keepEvidence } from './evidence.js';
 import { createNemesis } from './faults/nemesis.js';
+import { createReviews } from './faults/reviews.js';
+import type { Reviews } from './faults/reviews.js';
 import { shopStepFaults } from './faults/shop-steps.js';
 import { closeAll, WORKFLOW_TYPES } from './faults/workflows.js';
 import { ask } from './http.js';
@@ -133,14 +135,19 @@ async function hammer(): Promise<number> {
     `seed ${seed}, ${provider}, ${minutes} min of faults; starting the product in ${values.product}`,
   );
   const stripe = provider === 'stripe' ? await startStripe(seed) : undefined;
-  const shop = values.shopSteps && (await startShopServices(shopStepFaults(seed)));
+  const faults = shopStepFaults(seed, (orderId) =>
+    recorder.record({ type: 'shop-outage', orderId }),
+  );
+  const reviews = createReviews(seed, faults);
+  const services = values.shopSteps && (await startShopServices(reviews.behaviorOf));
+  const shop = services && { ...services, disputed: reviews.disputed };
   const product = await startProduct(values.product, { stripe, shop }, say, interrupted.signal);
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-journal-'));
   const recorder = openJournal(join(folder, 'journal.ndjson'));
   const connection = Connection.lazy({ address: product.temporalAddress });
   try {
     const temporal = new Client({ connection });
-    const result = await run(product, recorder, temporal);
+    const result = await run(product, recorder, temporal, reviews);
     await recorder.close();
     return await report(result, product, recorder, temporal, join(folder, 'journal.ndjson'));
   } finally {
@@ -158,9 +165,15 @@ interface Result {
   readonly counts: Readonly<Record<string, number>>;
 }
 
-async function run(product: Product, recorder: Recorder, temporal: Client): Promise<Result> {
+async function run(
+  product: Product,
+  recorder: Recorder,
+  temporal: Client,
+  reviews: Reviews,
+): Promise<Result> {
   const attentionAfterMs = Number(SETTINGS.ATTENTION_AFTER_SECONDS) * 1_000;
-  recorder.record({ type: 'plan', seed, minutes, attentionAfterMs });
+  const stepDeadlineMs = Number(SETTINGS.STEP_DEADLINE_MS);
+  recorder.record({ type: 'plan', seed, minutes, attentionAfterMs, stepDeadlineMs });
   // Plan spare orders, because the faults can overrun and must not hit an idle product.
   const count = Math.ceil((minutes + SPARE_MINUTES) * 60 * ordersPerSecond + leastOrders);
   const plan = planOrders(seed, count, ordersPerSecond, product.stripe !== undefined);
@@ -180,6 +193,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
   const operator = createOperator(product, clients, seed);
   await stockUp(product, Math.max(leastOrders, minutes * 60 * ordersPerSecond));
   product.stripe?.sendEventsTo(product.apis, clients.sendRecorded);
+  reviews.start({ product, clients, recorder });
 
   const phase = (name: string, detail: string): void => {
     recorder.record({ type: 'phase', name });
@@ -219,6 +233,7 @@ async function run(product: Product, recorder: Recorder, temporal: Client): Prom
     receiver.heal();
     operator.heal();
     await heal(product, payment, inventory);
+    await reviews.heal();
     phase('recovery', 'the clients stop, and orders must end on their own');
     await clients.stop();
     await recover(product, recorder, clients);

@@ -16,7 +16,8 @@ export interface ShopCall {
   };
 }
 
-export type Behavior = 'works' | 'rejects' | 'waits' | 'fails' | 'loses its response' | 'is late';
+export type Behavior =
+  'works' | 'rejects' | 'waits' | 'fails' | 'is not found' | 'loses its response' | 'is late';
 
 export interface ShopServices {
   readonly env: Readonly<Record<'ORDER_CHECKS' | 'ORDER_STEPS', string>>;
@@ -64,6 +65,7 @@ export async function startShopServices(
 
   function replyTo(call: ShopCall, behavior: Behavior): Reply {
     if (behavior === 'fails') return problem(503, 'unavailable');
+    if (behavior === 'is not found') return problem(404, 'not-found');
     if (!call.isCompensation) return run(call, behavior);
     return behavior === 'rejects' ? problem(422, 'cannot-compensate') : compensate(call);
   }
@@ -73,7 +75,8 @@ export async function startShopServices(
     const stepKey = call.key;
     const state = call.name === 'fraud' ? undefined : states.get(stepKey);
     if (state === 'voided' || state === 'compensated') return problem(409, 'step-voided');
-    if (state === undefined && behavior === 'waits') return [202, { stepKey, status: 'pending' }];
+    if (state === undefined && behavior === 'waits')
+      return [202, { stepKey, status: 'pending', details: { state: 'in review' } }];
     const result = state ?? write(call, stepKey, behavior === 'rejects' ? 'rejected' : 'done');
     return result === 'done'
       ? [201, { stepKey, details: detailsOf(call) }]

@@ -194,6 +194,13 @@ export async function startStripe(seed: string) {
       return true;
     },
 
+    /** Disputes the whole charge. @returns false if there is none. */
+    dispute(orderId: string): boolean {
+      const intent = fake.intentsOf(orderId).find(({ status }) => status === 'succeeded');
+      if (intent !== undefined) account.dispute(intent.id);
+      return intent !== undefined;
+    },
+
     ledger: () => ledgerOf(records()),
     /** The orders whose payments have a refund or a dispute. */
     changedOrders: (): string[] =>

@@ -54,6 +54,8 @@ const SUITES = {
       'e2e/shop-steps',
       'e2e/upgrade/data-folder',
     ],
+    // It has a stack of its own too, and mostly waits.
+    ['e2e/waiting-orders'],
     // These may rebuild `dist`, so they must not overlap each other.
     ['cli/processes', 'cli/streams', 'e2e/packages/app'],
     // These share the stack of `npm start`.
@@ -114,6 +116,7 @@ const SUITES = {
       'saga/vendor-outage',
       'saga/wait-checks',
       'saga/waits',
+      'workflows/head-starts',
       'workflows/shop-steps',
       'workflows/traced-replay',
     ],

@@ -1,4 +1,5 @@
 import type { Journal } from '../journal.js';
+import { DECISION_RULES } from './decisions.js';
 import { factsOf } from './facts.js';
 import { LEDGER_RULES } from './ledgers.js';
 import { MONEY_RULES } from './money.js';
@@ -15,6 +16,7 @@ const RULES = [
   ...WEBHOOK_RULES,
   ...MONEY_RULES,
   ...SHOP_STEP_RULES,
+  ...DECISION_RULES,
 ];
 
 /**

@@ -10,8 +10,10 @@ import type {
   ProviderChanges,
   ReceivedEvent,
   RefundDocument,
+  ReviewEntry,
   StepLine,
   Stock,
+  Timed,
 } from '../journal.js';
 import type { ReplayFailure } from '../replay.js';
 
@@ -31,7 +33,7 @@ export const isDashboardRefund = ({ key }: { readonly key: string }): boolean =>
 /** Whether a ledger entry belongs to the refund of a confirmed order, and not to a compensation. */
 export const isOfRefund = ({ key }: { readonly key: string }): boolean => key.startsWith('REF-');
 
-export interface Request extends Invoke {
+export interface Request extends Timed<Invoke> {
   readonly response: ResponseEntry | undefined;
 }
 
@@ -61,7 +63,9 @@ interface OrderFacts {
   readonly reportedRefunds: readonly RefundDocument[];
   /** Whether the provider's records have a failed refund of its compensation. */
   readonly hasFailedCompensation: boolean;
-  /** Its charges less their compensations, in minor units. */
+  /** What staff have refunded during its review, if it is cancelled. Its compensation returns only the rest. */
+  readonly refundedInReview: number;
+  /** Its charges less that and their compensations, in minor units. */
   readonly net: number;
   /** The amount that its client requested. Undefined if no response identifies the request. */
   readonly amount: number | undefined;
@@ -81,10 +85,17 @@ export interface Facts {
   readonly changes: ReadonlyMap<string, ProviderChanges>;
   readonly audits: readonly AuditRun[];
   readonly openPayments: readonly OpenPayment[];
-  readonly events: readonly ReceivedEvent[];
+  readonly events: readonly Timed<ReceivedEvent>[];
   readonly unreplayable: readonly ReplayFailure[];
   readonly unfinished: readonly { readonly orderId: string; readonly status: string }[];
   readonly attentionAfterMs: number;
+  readonly stepDeadlineMs: number;
+  /** By order. */
+  readonly reviews: ReadonlyMap<string, ReviewEntry>;
+  /** The orders that have an entry `interference`, or `shop-outage`. */
+  readonly interfered: ReadonlySet<string>;
+  readonly shopOutages: ReadonlySet<string>;
+  readonly faults: readonly { readonly startMs: number; readonly endMs: number }[];
   /** The steps that an operator acted on, as `orderId step`. */
   readonly helped: ReadonlySet<string>;
   readonly byHandKeys: ReadonlySet<string>;
@@ -115,12 +126,17 @@ export function factsOf(journal: Journal): Facts {
       .map((one) => [one.orderId, one]),
   );
   const plan = journal.find((entry) => entry.type === 'plan');
+  const reviews = new Map(
+    journal.filter((entry) => entry.type === 'review').map((one) => [one.orderId, one]),
+  );
+  const ordersWith = (type: 'interference' | 'shop-outage'): ReadonlySet<string> =>
+    new Set(journal.flatMap((entry) => (entry.type === type ? entry.orderId : [])));
   return {
     requests,
     keys,
     payment,
     inventory,
-    orders: orderFacts(journal, payment, inventory, amounts, changes),
+    orders: orderFacts(journal, payment, inventory, amounts, { changes, reviews }),
     changes,
     stepLines: journal.find((entry) => entry.type === 'step-ledger')?.lines,
     audits: journal.filter((entry) => entry.type === 'audit'),
@@ -132,9 +148,23 @@ export function factsOf(journal: Journal): Facts {
     unreplayable: journal.filter((entry) => entry.type === 'unreplayable'),
     unfinished: journal.flatMap((entry) => (entry.type === 'unfinished' ? [entry] : [])),
     attentionAfterMs: plan?.attentionAfterMs ?? 0,
+    stepDeadlineMs: plan?.stepDeadlineMs ?? 0,
+    reviews,
+    interfered: ordersWith('interference'),
+    shopOutages: ordersWith('shop-outage'),
+    faults: faultPeriods(journal),
     helped: new Set(helpers.map(({ orderId = '', step = '' }) => `${orderId} ${step}`)),
     byHandKeys: new Set(byHand.flatMap(({ downstreamKey }) => downstreamKey ?? [])),
   };
+}
+
+/** A fault that failed to run has no end, and counts for a moment. */
+function faultPeriods(journal: Journal): Facts['faults'] {
+  const edges = journal.filter((entry) => entry.type === 'fault');
+  return edges.flatMap(({ edge, name, atMs: startMs }, index) => {
+    const next = edges.slice(index + 1).find((one) => one.name === name);
+    return edge === 'start' ? { startMs, endMs: next?.edge === 'end' ? next.atMs : startMs } : [];
+  });
 }
 
 function keyFacts(requests: readonly Request[]): readonly KeyFacts[] {
@@ -162,12 +192,13 @@ function orderFacts(
   payment: readonly PaymentLine[],
   inventory: readonly InventoryLine[],
   amounts: ReadonlyMap<string, number | undefined>,
-  changes: Facts['changes'],
+  { changes, reviews }: Pick<Facts, 'changes' | 'reviews'>,
 ): ReadonlyMap<string, OrderFacts> {
   const isOfOrder = (line: { readonly key: string }): boolean =>
     !isOfRefund(line) && !isDashboardRefund(line);
   const money = groupBy(payment.filter(isOfOrder), ({ orderId }) => orderId);
   const goods = groupBy(inventory.filter(isOfOrder), ({ orderId }) => orderId);
+  const byStaff = groupBy(payment.filter(isDashboardRefund), ({ orderId }) => orderId);
   const documents = journal.flatMap((entry) => (entry.type === 'order' ? [entry] : []));
   return new Map(
     documents.map(
@@ -177,8 +208,12 @@ function orderFacts(
         const refunds = lines.filter(({ kind }) => kind === 'refund');
         const of = (kind: InventoryLine['kind']): InventoryLine[] =>
           (goods.get(orderId) ?? []).filter((line) => line.kind === kind);
-        const net =
-          sum(charges.map(({ amount }) => amount)) - sum(refunds.map(({ amount }) => amount));
+        const totalOf = (all: readonly PaymentLine[] = []): number =>
+          sum(all.map(({ amount }) => amount));
+        const hadRefund = reviews.get(orderId)?.event.endsWith('refund') === true;
+        const refundedInReview =
+          hadRefund && document?.status === 'cancelled' ? totalOf(byStaff.get(orderId)) : 0;
+        const net = totalOf(charges) - totalOf(refunds) - refundedInReview;
         return [
           orderId,
           {
@@ -194,6 +229,7 @@ function orderFacts(
             listedRefunds: listed.filter(({ steps }) => steps.length > 0),
             reportedRefunds: listed.filter(({ steps }) => steps.length === 0),
             hasFailedCompensation: changes.get(orderId)?.failedRefunds.some(isOfOrder) === true,
+            refundedInReview,
             net,
             amount: amounts.get(orderId),
           },

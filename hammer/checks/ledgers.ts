@@ -25,24 +25,25 @@ export const LEDGER_RULES: readonly Rule[] = [
     }
   },
 
-  function* statusAgreesWithMoney({ orders }) {
+  function* statusAgreesWithMoney({ orders, reviews }) {
     for (const { orderId, net, amount, document, hasFailedCompensation } of orders.values()) {
       if (document?.status === 'confirmed' && net !== amount) {
         yield broken('I3', `confirmed for ${amount ?? '?'} and holds ${net}`, orderId);
       }
-      // If the provider has failed the refund, I20 requires the order to say what it still holds.
-      if (document?.status === 'cancelled' && net !== 0 && !hasFailedCompensation) {
+      // If the provider has failed the refund, or a dispute has ruled it out, I20 requires the order to say what it still holds.
+      const isExcused = hasFailedCompensation || reviews.get(orderId)?.event === 'dispute';
+      if (document?.status === 'cancelled' && net !== 0 && !isExcused) {
         yield broken('I3', `cancelled and holds ${net}`, orderId);
       }
     }
   },
 
   function* refundsMatchCharges({ orders }) {
-    for (const { orderId, charges, refunds } of orders.values()) {
+    for (const { orderId, charges, refunds, refundedInReview } of orders.values()) {
       for (const { amount, currency } of refunds) {
         const [charge] = charges;
         if (charge === undefined) yield broken('I4', `refund of ${amount} without charge`, orderId);
-        else if (charge.amount !== amount || charge.currency !== currency) {
+        else if (charge.amount !== amount + refundedInReview || charge.currency !== currency) {
           yield broken('I4', `refund of ${amount} for a charge of ${charge.amount}`, orderId);
         }
       }

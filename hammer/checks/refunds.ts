@@ -127,13 +127,19 @@ export const REFUND_RULES: readonly Rule[] = [
       listedRefunds,
       reportedRefunds,
       hasFailedCompensation,
+      refundedInReview,
     } of orders.values()) {
       const all = [...listedRefunds, ...reportedRefunds];
       const total = totalOf(succeeded(all));
       if (document?.status === 'confirmed' && document.amountRefunded !== total) {
         yield broken('I18', `amountRefunded is ${document.amountRefunded}, not ${total}`, orderId);
       }
-      if (document?.status !== 'confirmed' && all.length > 0 && !hasFailedCompensation) {
+      if (
+        document?.status !== 'confirmed' &&
+        all.length > 0 &&
+        !hasFailedCompensation &&
+        refundedInReview === 0
+      ) {
         yield broken('I18', 'has a refund, and is not confirmed', orderId);
       }
       for (const { refundId, status } of all) {

@@ -1,3 +1,4 @@
+import { REVIEW_EVENTS } from '../journal.js';
 import type { Journal, StepLine } from '../journal.js';
 import { factsOf, groupBy } from './facts.js';
 import { broken } from './violation.js';
@@ -29,9 +30,15 @@ export const SHOP_STEP_RULES: readonly Rule[] = [
 ];
 
 export function missingStepCoverage(journal: Journal): readonly string[] {
-  const { stepLines } = factsOf(journal);
+  const { stepLines, reviews } = factsOf(journal);
   if (stepLines === undefined) return [];
-  return ['done', 'rejected', 'compensated', 'voided']
-    .filter((kind) => !stepLines.some((line) => line.kind === kind))
-    .map((kind) => `a shop's step that was ${kind}`);
+  const events = [...reviews.values()].flatMap(({ event, isCertain }) => (isCertain ? event : []));
+  return [
+    ...['done', 'rejected', 'compensated', 'voided']
+      .filter((kind) => !stepLines.some((line) => line.kind === kind))
+      .map((kind) => `a shop's step that was ${kind}`),
+    ...REVIEW_EVENTS.filter((event) => !events.includes(event)).map(
+      (event) => `a ${event} during a review`,
+    ),
+  ];
 }

@@ -25,6 +25,8 @@ export type Invariant =
   | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds.
   | 'I22' // Returned units never exceed the order's, and the order knows how many are still out.
   | 'I23' // A charged order has passed the shop's check. Each of the shop's steps is in effect once if it is confirmed, and otherwise not at all.
+  | 'I24' // No order is confirmed after its money was known to be gone.
+  | 'I25' // Every cancelled order has a cause in the journal.
   | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {

@@ -16,6 +16,8 @@ export interface FaultContext {
   readonly markStart: () => Promise<void>;
   /** Reports that another fault interfered and this one missed its goal, so that it runs again. */
   readonly markMissed: () => void;
+  /** Journals that the fault is about to cancel, terminate or reset an order's workflow. */
+  readonly markTarget: (orderId: string) => void;
 }
 
 export interface PlannedFault {

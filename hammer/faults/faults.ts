@@ -293,6 +293,7 @@ function interfere(
       const orderId = await control.catchOrder(fault, CALL_TIMEOUT_MS);
       if (orderId !== undefined) {
         await context.markStart();
+        context.markTarget(orderId);
         await act(context, await sagaOf(context, orderId));
         await sleep(context.random.between(0, 3_000));
       }
@@ -326,6 +327,7 @@ function interruptRepair(): PlannedFault {
           { ...LATE_CHARGE_RESPONSE, orderId },
           { operation: 'refund', fault: 'hold', orderId },
         ]);
+        context.markTarget(orderId);
         await terminate(context, await sagaOf(context, orderId));
         if (!(await tryUntil(isRefunding, STEP_FAILURE_TIMEOUT_MS, 200))) return;
         await context.markStart();
@@ -347,13 +349,14 @@ function loseTask(): PlannedFault {
   const workers = ['worker', 'worker2'] as const;
   return {
     name: 'lost-task:mid-reserve',
-    cause: async ({ inventory, product, temporal, markStart, markMissed }) => {
+    cause: async ({ inventory, product, temporal, markStart, markMissed, markTarget }) => {
       const orderId = await inventory.catchOrder(LATE_RESPONSE, CALL_TIMEOUT_MS);
       if (orderId === undefined) return;
       try {
         for (const worker of workers) await product.signal(worker, 'SIGSTOP');
         await markStart();
         const workflow = await workflowOf(temporal, orderId);
+        markTarget(orderId);
         await workflow.cancel();
         if (!(await tryUntil(() => hasLostTask(workflow), LOST_TASK_TIMEOUT_MS, 200))) markMissed();
       } finally {
@@ -459,6 +462,7 @@ function resetClosed(): PlannedFault {
 }
 
 async function cancelWorkflow(context: FaultContext, orderId: string): Promise<void> {
+  context.markTarget(orderId);
   await context.temporal.workflow.getHandle(await sagaOf(context, orderId)).cancel();
 }
 

@@ -37,7 +37,7 @@ export interface Nemesis {
  */
 export function createNemesis(
   seed: string,
-  context: Omit<FaultContext, 'markStart' | 'markMissed' | 'random'>,
+  context: Omit<FaultContext, 'markStart' | 'markMissed' | 'markTarget' | 'random'>,
   recorder: Recorder,
   maxPauseMs: number,
   wanted: RegExp,
@@ -63,8 +63,10 @@ export function createNemesis(
     const markMissed = (): void => {
       injected.missed = true;
     };
+    const markTarget = (orderId: string): void =>
+      recorder.record({ type: 'interference', orderId });
     try {
-      await fault.cause({ ...context, random, markStart, markMissed });
+      await fault.cause({ ...context, random, markStart, markMissed, markTarget });
     } catch (error) {
       // The fault may have had no effect, so it does not count and runs again.
       say(`  ${fault.name}: ${error instanceof Error ? error.message : String(error)}`);

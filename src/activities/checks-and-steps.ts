@@ -75,7 +75,7 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
       key,
       body: { orderId, amount, currency, items, userId, reference, metadata },
       isDone,
-      ...(kind === 'custom' && { isPending }),
+      ...(kind === 'custom' && { isPending, waitFields: ['details'] }),
       rejections: { [ORDER_REJECTED]: FAILURES.orderRejected },
       flaws: SHOP_FIELD_FLAWS,
     });

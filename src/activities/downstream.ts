@@ -2,6 +2,7 @@
 import { log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
+import { chargedText } from '../domain/partial-capture.js';
 import type { Service } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
 import { flawOfValue } from '../platform/downstream/details.js';
@@ -46,7 +47,7 @@ interface KeyedPost {
  *
  * @param call `isDone` checks the body of a success, and `isPending` that of a 202. `rejections` maps the service's
  *   problem types to failure types. `olderBody` is sent to a service that rejects `body` as malformed, as the payment
- *   service of 0.1.0 does with a `description`.
+ *   service of 0.1.0 does with a `description`. `waitFields` are details that a 202 reports only for the wait.
  */
 export async function postStep(
   service: Service,
@@ -55,14 +56,21 @@ export async function postStep(
     readonly isDone: (body: Body) => boolean;
     readonly isPending?: (body: Body) => boolean;
     readonly olderBody?: Body | undefined;
+    readonly waitFields?: readonly string[];
     readonly rejections?: Readonly<Record<string, string>>;
   },
 ): Promise<Facts | Pending> {
   const response = await post(service, call, attempt);
   const { body = {} } = response;
-  const reported = (): Facts => reportedIn(body, call, attempt);
+  // Details are merged, so only a null takes the place of an earlier one.
+  const cleared = attempt.hasWaited ? (call.waitFields ?? []).map((name) => [name, null]) : [];
+  const reported = (): Facts => ({
+    ...(Object.fromEntries(cleared) as Facts),
+    ...reportedIn(body, call, attempt),
+  });
   if (isApplied(response, call) && call.isDone(body)) return reported();
-  if (isAccepted(response) && call.isPending?.(body)) return pending(reported());
+  if (isAccepted(response) && call.isPending?.(body))
+    return pending(reportedIn(body, call, attempt));
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
   if (response.status === 400 && call.olderBody !== undefined) {
     log.warn(`${describe(call, response)}. Sending it without its newer fields.`, {
@@ -74,6 +82,8 @@ export async function postStep(
   const type = isVoided(response)
     ? FAILURES.stepVoided
     : rejections.get(rejectionOf(response) ?? '');
+  // The service has accepted this very request, so a wrong URL or a bad deploy is the likely cause.
+  if (type === undefined && attempt.hasWaited) throw unknownOutcome(call, response, attempt);
   if (type === undefined) throw unexpected(FAILURES.stepRejected, call, response);
   const message = describe(call, response);
   throw ApplicationFailure.create({
@@ -134,12 +144,21 @@ const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse):
 /** The call may have taken effect, so it is retried under the same key. */
 function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: StepAttempt): Error {
   const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
-  const why = response.status < 300 ? ' with a body that does not confirm the call' : '';
+  const why =
+    response.status < 300 ? ' with a body that does not confirm the call' : causeOf(response);
   return ApplicationFailure.create({
     type: FAILURES.stepUnknown,
     message: `${describe(call, response)}${why}`,
     ...(nextRetryDelay !== undefined && { nextRetryDelay }),
   });
+}
+
+/** Such as " (payment_unreadable: the provider has charged $20.00)". */
+function causeOf({ body = {} }: ServiceResponse): string {
+  const { failureCode } = factsOf(body);
+  if (failureCode === undefined) return '';
+  const charged = chargedText(body['amountCharged'], body['currency']);
+  return ` (${failureCode}${charged === undefined ? '' : `: ${charged}`})`;
 }
 
 function unexpected(type: string, call: KeyedPost, response: ServiceResponse): Error {

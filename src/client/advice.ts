@@ -5,6 +5,7 @@ import { rulesOutRefunds } from '../domain/dispute.js';
 import { isKnownCharged } from '../domain/money-statement.js';
 import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
+import { partialCaptureAdvice, partlyCharged } from '../domain/partial-capture.js';
 import type { StateField, StepRecord } from '../saga/model/index.js';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
@@ -60,6 +61,9 @@ export function compensationAdvice(
     'amountRefunded' | 'amountPending' | 'amountKept' | 'amountSettled' | 'dispute'
   > = {},
 ): string | undefined {
+  const charged = step.name === 'payment' ? partlyCharged(steps) : undefined;
+  if (charged !== undefined && ['stuck', 'resolved'].includes(step.compensationState))
+    return partialCaptureAdvice(charged, step.compensationState === 'resolved');
   if (step.name === 'payment' && step.compensationState === 'resolved') {
     if (money.amountKept) return undefined;
     if (money.amountSettled)

@@ -1,3 +1,4 @@
+import type { CancelCause } from '../domain/money-gone.js';
 import { isHold } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import type { OrderDocument, StepDocument } from '../orders/documents.js';
@@ -20,6 +21,14 @@ export const money = (amountMinor: number, currency: string): string =>
 /** Who acted, with the token's name if they gave another one. */
 export const actorOf = ({ who, operator = who }: Pick<Intervention, 'who' | 'operator'>): string =>
   operator === who ? who : `${who} (token ${operator})`;
+
+const CAUSE_TEXTS: Readonly<Record<string, string>> = {
+  'payment-refunded': 'the payment was refunded in full at the provider',
+  'payment-disputed': 'the payment is disputed',
+} satisfies Record<CancelCause, string>;
+
+/** Why an order was cancelled although nobody asked. A newer API may send a value that this release does not know. */
+export const causeText = (cause: string): string => CAUSE_TEXTS[cause] ?? cause;
 
 /** An operator's action, with which way the money goes if they said so. */
 export const actionOf = (one: Intervention & { readonly paidOutside?: boolean }): string =>

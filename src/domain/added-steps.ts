@@ -7,6 +7,9 @@ export type ShopStepKind = keyof typeof SHOP_SETTINGS;
 
 export const SHOP_STEP_KINDS = Object.keys(SHOP_SETTINGS) as readonly ShopStepKind[];
 
+/** How long a step in `ORDER_STEPS` may wait, unless `ORDER_STEP_WAIT_SECONDS` says otherwise. */
+export const DEFAULT_STEP_WAIT_SECONDS = 86_400;
+
 /** The problem type with which such a service rejects an order, and the order's cancel reason. */
 export const ORDER_REJECTED = 'order-rejected';
 

@@ -4,12 +4,14 @@ import { rulesOutRefunds } from './dispute.js';
 import { totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
+import { partlyCharged } from './partial-capture.js';
+import type { StepErrors } from './partial-capture.js';
 import type { OrderDispute } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
 
-interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
+interface Step extends Call, StepErrors, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
   /** `refunded` or `voided`. Orders of the first build of 0.1.0 do not have it. */
   readonly compensationOutcome?: string | undefined;
 }
@@ -52,7 +54,7 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
   const statement =
     status === 'confirmed'
       ? confirmedStatement(order, refunds)
-      : (mirroredStatement(order, refunds) ?? stepStatement(order));
+      : (partialStatement(order) ?? mirroredStatement(order, refunds) ?? stepStatement(order));
   if (!dispute) return statement;
   return `${statement}, dispute of ${formatMoney(dispute.amount, currency)} (${dispute.status})`;
 }
@@ -70,6 +72,15 @@ export function paymentWarning(
   return dispute && rulesOutRefunds(dispute)
     ? `The payment is disputed (${dispute.status}), so the customer's bank has taken back ${formatMoney(dispute.amount, currency)}. Do not pay that amount by other means while the dispute stands.`
     : undefined;
+}
+
+/** Undefined unless staff have captured a part of the hold. No later change at the provider reaches such an order. */
+function partialStatement({ steps, amount, currency }: OrderMoney): string | undefined {
+  const charged = partlyCharged(steps);
+  const state = steps.find(({ name }) => name === 'payment')?.compensationState;
+  if (charged === undefined || state === 'done') return undefined;
+  const refund = state === 'resolved' ? `resolved by an operator, ${UNKNOWN}` : 'needs an operator';
+  return `Charged ${charged} of ${formatMoney(amount, currency)} at the provider, refund ${refund}`;
 }
 
 /** For an order that is not confirmed. Undefined unless the provider's state differs from what the steps say. */
@@ -120,8 +131,10 @@ function stepStatement(order: OrderMoney): string {
       // Without an outcome, the order does not say whether there was a charge to refund.
       return payment === 'authorized' ? 'Never charged' : 'No charge remains';
     case 'resolved':
-      if (payment !== 'charged')
-        return `${compensationText(order.steps, amount)} resolved by an operator`;
+      if (payment !== 'charged') {
+        const caveat = step.outcomeUnknown && isHold(order.steps) ? `, ${UNKNOWN}` : '';
+        return `${compensationText(order.steps, amount)} resolved by an operator${caveat}`;
+      }
       return step.outcomeUnknown
         ? `${amount} resolved by an operator, ${UNKNOWN}`
         : `${amount} settled by an operator`;
@@ -177,7 +190,8 @@ export function compensationOutcomeOf({ details }: StepRecord): string | undefin
 }
 
 /** Whether the payment is a hold that no capture can have turned into a charge. */
-export const isOnlyHeld = (steps: readonly Call[]): boolean =>
+export const isOnlyHeld = (steps: readonly (Call & StepErrors)[]): boolean =>
+  partlyCharged(steps) === undefined &&
   steps.some(
     ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
   );

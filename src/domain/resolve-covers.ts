@@ -18,7 +18,7 @@ import {
 import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from './money-facts.js';
 import { isKnownCharged } from './money-statement.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';
-import { termsOf } from './resolve-terms.js';
+import { followsOwnCall, termsOf } from './resolve-terms.js';
 import type { ResolveTerms } from './resolve-terms.js';
 
 /** How one resolve counts. */
@@ -80,12 +80,12 @@ export function coversOf(
       const linked = link(candidates.filter(isLive));
       return { resolve, linked, byOperator: linked?.status === 'succeeded' ? 0 : amount };
     }
-    if (terms.paidOutside) return { resolve, byOperator: amount };
+    if (!followsOwnCall(terms)) return { resolve, byOperator: amount };
 
-    const { view } = terms;
-    const wasDisputed = rulesOutRefunds(view?.dispute);
+    const { view, paidOutside } = terms;
+    const wasDisputed = !paidOutside && rulesOutRefunds(view?.dispute);
     const linked = link(
-      candidates.filter((one) => {
+      (paidOutside ? sent : candidates).filter((one) => {
         const then = sameIn(view, one);
         // A refund that someone makes after the dispute is other money.
         return then ? isLive(then) : !wasDisputed || sent.includes(one);
@@ -104,7 +104,7 @@ export function coversOf(
     const terms = termsOf(resolve) ?? { view: record && viewAt(record, resolve?.at ?? '') };
     // Our own refund counts as pending at the resolve, even if it came to light later.
     const late = reported.filter((one) => one.isCompensation && !sameIn(terms.view, one));
-    const amount = heldAt(order, terms) - (terms.paidOutside ? 0 : totalOf(late));
+    const amount = heldAt(order, terms) - (followsOwnCall(terms) ? totalOf(late) : 0);
     return withLaterRefund({ resolve, byOperator: Math.max(0, amount) }, terms);
   }
 

@@ -9,6 +9,8 @@ export interface ResolveTerms {
   readonly isStale?: true;
   /** The operator returns the money outside the provider. */
   readonly paidOutside?: true;
+  /** Beside `paidOutside`, from level 5: the operator pays only if the stuck call turns out to have made no refund. */
+  readonly followsCall?: true;
 }
 
 /** Anyone with access to Temporal can send a signal, so terms in another form count as none. */
@@ -24,3 +26,7 @@ export function termsOf(resolve: Intervention | undefined): ResolveTerms | undef
 
 export const isPaidOutside = (resolve: Intervention | undefined): boolean =>
   termsOf(resolve)?.paidOutside === true;
+
+/** Whether a refund that the stuck call has made is the same money as the resolve. */
+export const followsOwnCall = ({ paidOutside, followsCall }: ResolveTerms): boolean =>
+  !paidOutside || followsCall === true;

@@ -14,6 +14,7 @@ import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga, WaitSweep } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
+import { codeSpan } from '../util/code-span.js';
 import { keyOf, orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
 import {
@@ -55,6 +56,8 @@ export function bindOrders(
     describe,
     isUpgraded: levelCheck(pool, LEVELS.storedActions),
     prioritize: levelCheck(pool, LEVELS.priorities),
+    isLevel5: levelCheck(pool, LEVELS.level5Workflows),
+    waitSecondsByStep: { custom: config.stepWaitSeconds },
     sweep: paymentCheck(config),
     legacy: version1Workflows(pool, logger),
     aroundRecord: (write) => inSpan('claim the key', {}, write),
@@ -115,7 +118,7 @@ function describe({ orderId, amountMinor, currency, items }: Order) {
   const amount = formatMoney(amountMinor, currency);
   const lines = items
     .slice(0, MAX_ITEM_LINES)
-    .map(({ sku, quantity }) => `- ${quantity} × \`${shownSku(sku)}\``);
+    .map(({ sku, quantity }) => `- ${quantity} × ${codeSpan(shortSku(sku))}`);
   if (items.length > lines.length) lines.push(`- and ${items.length - lines.length} more`);
   return {
     staticSummary: `${orderId}: ${amount}`,
@@ -123,9 +126,8 @@ function describe({ orderId, amountMinor, currency, items }: Order) {
   };
 }
 
-/** A SKU is the client's text, and must not act as Markdown. */
-function shownSku(sku: string): string {
-  const characters = Array.from(sku.replaceAll(/[`\s]/g, ' '));
+function shortSku(sku: string): string {
+  const characters = Array.from(sku);
   const more = characters.length > MAX_SHOWN_SKU_LENGTH ? '…' : '';
   return characters.slice(0, MAX_SHOWN_SKU_LENGTH).join('') + more;
 }

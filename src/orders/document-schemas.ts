@@ -5,6 +5,7 @@
 import { Type } from 'typebox';
 import { ATTENTION_VALUES } from '../domain/attention.js';
 import type { Attention } from '../domain/attention.js';
+import { CANCEL_CAUSES } from '../domain/money-gone.js';
 import type { NextAction } from '../domain/payment.js';
 import { REFUND_ORIGINS, REFUND_STATUSES } from '../domain/refund.js';
 import type { StepState } from '../saga/model/index.js';
@@ -55,6 +56,9 @@ export const StepSchema = Type.Object({
   startedAt: Type.Optional(time('When the step began.')),
   waitingSince: Type.Optional(
     time('When the step became pending. It is still pending if it has no `endedAt`.'),
+  ),
+  expiresAt: Type.Optional(
+    time('While a step of an order is pending: when the order gives up, and is compensated.'),
   ),
   endedAt: Type.Optional(time('When the step ended.')),
   lastError: Type.Optional(
@@ -187,6 +191,14 @@ export const OrderSchema = Type.Object({
       at: time('When a cancel was first requested.'),
       operator: Type.Optional(Type.String()),
       who: Type.Optional(Type.String()),
+      // Not an enum, so that a new value does not break generated clients.
+      cause: Type.Optional(
+        Type.String({
+          description:
+            'Set if nobody asked, and the order was cancelled because its money was gone. Later releases may add values.',
+          examples: [...CANCEL_CAUSES],
+        }),
+      ),
     }),
   ),
   items: units('What was ordered.'),

@@ -3,12 +3,12 @@ import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
 import type { Settlement } from '../domain/money-facts.js';
 import { compensationOutcomeOf } from '../domain/money-statement.js';
 import { isPaidOutside } from '../domain/resolve-terms.js';
-import { withNotes } from '../saga/model/index.js';
+import { isWaiting } from '../saga/model/index.js';
 import type { Intervention, StepRecord } from '../saga/model/index.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
 import { rejectionOf } from './responses.js';
 import type { DocumentOf } from './schema-parts.js';
-import { detailsOf, shownDetailsOf, stepsOf } from './steps.js';
+import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.js';
 import type { Details } from './steps.js';
 import type { OrderRow } from './store/order-rows.js';
 
@@ -25,7 +25,7 @@ export type ActionDocument = NonNullable<StepDocument['interventions']>[number];
 
 export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const { input: order, workflowId, status, cancelRequestedAt } = row;
-  const steps = withNotes(stepsOf(row), row);
+  const steps = notedStepsOf(row);
   const details = detailsOf(steps);
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
   return {
@@ -49,7 +49,9 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     returnable: row.returnable,
     paymentId: details.paymentId ?? null,
     nextAction: null,
-    steps: steps.map((step) => documentOfStep(withSettlements(step, row.payment?.settlements))),
+    steps: steps.map((step) =>
+      documentOfStep(withSettlements(withExpiry(step, row), row.payment?.settlements)),
+    ),
     reason: status === 'cancelled' ? row.reason : null,
     failure: failureOf(row, steps, details),
     cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
@@ -73,6 +75,13 @@ function failureOf(
     ...(reason !== null && rejectionOf(isRejected ? ORDER_REJECTED : reason, steps)),
   };
   return Object.keys(failure).length > 0 ? failure : null;
+}
+
+/** Only a step that waits has `expiresAt`, whether or not its workflow has stored one. */
+// eslint-disable-next-line @typescript-eslint/no-unused-vars -- `waitMs` derives from it
+function withExpiry({ expiresAt, ...step }: StepRecord, { waitMs }: OrderRow): StepRecord {
+  if (waitMs === undefined || !isWaiting(step)) return step;
+  return { ...step, expiresAt: new Date(Date.parse(step.waitingSince ?? '') + waitMs).toJSON() };
 }
 
 /** A resolve of `money-kept` comes after the saga has ended, so the step's own record does not have it. */

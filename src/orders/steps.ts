@@ -1,5 +1,6 @@
 import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.js';
-import { isWaiting, pendingSteps } from '../saga/model/index.js';
+import { paymentStepOf } from '../domain/money-facts.js';
+import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.js';
 import type { StepRecord } from '../saga/model/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
@@ -10,6 +11,9 @@ export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
   const known = (plan ?? VERSION_1_PLAN).filter((name) => declaredNameOf(name) in orderSaga.steps);
   return steps ?? pendingSteps(orderSaga, id, known);
 }
+
+/** The steps with what workers have noted since. */
+export const notedStepsOf = (row: SagaRow): readonly StepRecord[] => withNotes(stepsOf(row), row);
 
 /** What the services have reported. The activities check the types. */
 export interface Details {
@@ -29,9 +33,11 @@ export const detailsOf = (steps: readonly ReportedStep[]): Details =>
   ) as Details;
 
 /** What an added step shows as its `details`. Those of the other steps have fields of their own in a document. */
-export function shownDetailsOf({ name, details = {} }: ReportedStep): StepRecord['details'] {
+export function shownDetailsOf({ name, state, details = {} }: ReportedStep): StepRecord['details'] {
   if (!isAddedStep(name)) return undefined;
-  if (isShopStep(name)) return details['details'] as StepRecord['details'];
+  // A step without a result can have only the details of its wait, which has ended.
+  if (isShopStep(name) && state === 'unknown') return undefined;
+  if (isShopStep(name)) return (details['details'] ?? undefined) as StepRecord['details'];
   const fields = Object.entries(details).filter(([field]) => field !== 'outcome');
   return fields.length > 0 ? Object.fromEntries(fields) : undefined;
 }
@@ -45,3 +51,7 @@ export const waitingStepOf = ({
 
 export const isPaymentPending = (order: Pick<SagaRow, 'status' | 'steps'>): boolean =>
   waitingStepOf(order) === 'payment';
+
+/** Whether the order is decided, or its payment is made. */
+export const isPastPayment = (order: SagaRow): boolean =>
+  order.decision !== null || paymentStepOf({ steps: notedStepsOf(order) })?.state === 'done';

@@ -7,11 +7,13 @@ import type { Orders } from '../orders/bind-orders.js';
 import type { Refunds } from '../orders/bind-refunds.js';
 import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
+import type { CommitCheck } from '../orders/mirror/commit-check.js';
 import type { Config } from '../platform/config.js';
 import { isDatabaseUnavailable } from '../platform/postgres/pool.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
+import { beforeCommitOf } from './checked-commit.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
@@ -49,13 +51,14 @@ interface Work {
   readonly orders: Orders;
   readonly refunds: Refunds;
   readonly activities: object;
+  readonly checkCommit?: CommitCheck | undefined;
 }
 
 /** Each worker needs its own result, because the plugin in it keeps state. */
 export function workerOptions(
   config: Config,
   logger: FastifyBaseLogger,
-  { orders, refunds, activities }: Work,
+  { orders, refunds, activities, checkCommit }: Work,
 ): WorkerOptions {
   const { taskQueue, maxActivitiesPerSecond } = config;
   const { client } = orders.options;
@@ -72,6 +75,7 @@ export function workerOptions(
     untouchedSeconds: config.reconcileIntervalSeconds,
     isStoreDown: isDatabaseUnavailable,
     onAttempt: measureAttempt,
+    beforeCommit: beforeCommitOf(checkCommit),
     log: {
       warn: (message, { error, ...fields }) => logger.warn({ ...fields, err: error }, message),
       error: (message, { error, ...fields }) => logger.error({ ...fields, err: error }, message),

@@ -9,7 +9,7 @@ import { createActivities } from '../activities/index.js';
 import { bindOrders } from '../orders/bind-orders.js';
 import { bindRefunds } from '../orders/bind-refunds.js';
 import { bindMirror } from '../orders/mirror/bind-mirror.js';
-import { stepsOf } from '../orders/steps.js';
+import { notedStepsOf } from '../orders/steps.js';
 import { readOrderRequest } from '../orders/store/orders.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
@@ -24,7 +24,7 @@ import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js
 import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
-import { ATTEMPT_OVERHEAD_MS, withNotes } from '../saga/model/index.js';
+import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
@@ -132,6 +132,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
         orders,
         refunds,
         activities: { ...withGuardedRefund(activities, payments.guard), ...webhooks.activities },
+        checkCommit: payments.checkCommit,
       }),
       connection,
       namespace,
@@ -180,7 +181,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
 function orderReader(pool: pg.Pool): ReadOrder {
   return async (tenant, orderId) => {
     const row = await readOrderRequest(pool, tenant, orderId);
-    return row && { ...row, steps: withNotes(stepsOf(row), row) };
+    return row && { ...row, steps: notedStepsOf(row) };
   };
 }
 

@@ -1,5 +1,9 @@
 import type { Activities } from '../activities/index.js';
-import { declaredNameOf, ORDER_REJECTED } from '../domain/added-steps.js';
+import {
+  declaredNameOf,
+  DEFAULT_STEP_WAIT_SECONDS,
+  ORDER_REJECTED,
+} from '../domain/added-steps.js';
 import { FAILURES } from '../domain/failures.js';
 import { isOnlyHeld, sagaMoneyStatement } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
@@ -57,7 +61,7 @@ export const orderSaga = defineSaga<Order, Activities>()({
       compensationInput: ({ orderId }, stepKey, name) => ({ orderId, name, stepKey }),
       rejections: { [FAILURES.orderRejected]: ORDER_REJECTED },
       // The sweep can read only payments.
-      wait: { deadlineSeconds: 86_400, ignoresSweep: true },
+      wait: { deadlineSeconds: DEFAULT_STEP_WAIT_SECONDS, ignoresSweep: true },
       details: ['details', 'code', 'outcome'],
       labels: { run: 'Run', compensate: 'Compensate' },
     },

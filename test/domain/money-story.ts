@@ -19,8 +19,8 @@ const PAID = { state: 'succeeded', amountCharged: CHARGE, providerRefunds: [], d
 
 type Status = ReportedRefund['status'];
 
-/** How an operator resolves. A resolve of 0.2.0 has no terms. */
-export type Way = 'plain' | 'paid outside' | 'of 0.2.0';
+/** How an operator resolves. A resolve of 0.2.0 has no terms, and one of 0.3.0 with `paidOutside` follows no call. */
+export type Way = 'plain' | 'paid outside' | 'paid outside in 0.3.0' | 'of 0.2.0';
 
 /** A paid order that is confirmed, or whose compensation is stuck. */
 export class Story {
@@ -129,7 +129,11 @@ export class Story {
   }
 
   #resolve(way: Way): Intervention {
-    const terms = { view: this.view, ...(way === 'paid outside' && { paidOutside: true }) };
+    const terms = {
+      view: this.view,
+      ...(way.startsWith('paid outside') && { paidOutside: true }),
+      ...(way === 'paid outside' && { followsCall: true }),
+    };
     const at = this.tick().toISOString();
     return {
       action: 'resolve',

@@ -11,7 +11,7 @@ import { CHARGE, Story } from './money-story.js';
 const choices = fc.record({
   amount: fc.constantFrom(500, 1_000, 1_500, CHARGE),
   status: fc.constantFrom('pending', 'succeeded', 'failed'),
-  way: fc.constantFrom('plain', 'plain', 'paid outside', 'of 0.2.0'),
+  way: fc.constantFrom('plain', 'plain', 'paid outside', 'paid outside in 0.3.0', 'of 0.2.0'),
   dispute: fc.constantFrom('warning_needs_response', 'needs_response', 'won', 'lost'),
   nth: fc.integer({ min: 1, max: 3 }),
 });

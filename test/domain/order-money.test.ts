@@ -52,7 +52,7 @@ const kept = (amount: number) => ({ kept: amount, left: amount });
 
 describe('the money of an order of 3000', () => {
   // The four groups are the rows of docs/operations.md#how-the-order-counts-a-resolve.
-  describe('after a resolve with paidOutside counts as returned, besides any refund at the provider:', () => {
+  describe('after a resolve with paidOutside counts as returned, besides any refund in the dashboard:', () => {
     table(stuckRefund, [
       [
         'a stuck refund',
@@ -86,6 +86,49 @@ describe('the money of an order of 3000', () => {
         [(s) => s.settleKept('paid outside'), { settled: 3_000 }],
         [(s) => s.dashboardRefund(3_000), { settled: 3_000, refunded: 3_000 }],
         [(s) => s.refundEnds('failed'), { settled: 3_000 }],
+      ],
+    ]);
+  });
+
+  describe('after a resolve with paidOutside counts the stuck call’s own refund once:', () => {
+    table(stuckRefund, [
+      [
+        'a refund that lands late, and then fails',
+        [(s) => s.resolveRefund('paid outside').callLands('pending'), PENDING],
+        [(s) => s.refundEnds('succeeded'), PAID],
+        [(s) => s.refundEnds('failed'), UNTOUCHED],
+        [(s) => s.settleRefund(), PAID],
+      ],
+      [
+        'but not one that had failed by the resolve',
+        [(s) => s.callLands('failed').resolveRefund('paid outside'), PAID],
+      ],
+      [
+        'but not for a refund that was resolved before level 5',
+        [
+          (s) => s.resolveRefund('paid outside in 0.3.0').callLands('succeeded'),
+          { refunded: 2_000, left: 1_000 },
+        ],
+        [(s) => s.refundEnds('failed'), PAID],
+      ],
+    ]);
+    table(stuckCompensation, [
+      [
+        'a compensation that lands late, and then fails',
+        [(s) => s.resolveCompensation('paid outside').callLands('pending'), { pending: 3_000 }],
+        [(s) => s.refundEnds('succeeded'), { refunded: 3_000 }],
+        [(s) => s.refundEnds('failed'), kept(3_000)],
+      ],
+      [
+        'but not a compensation that had failed by the resolve',
+        [(s) => s.callLands('failed').resolveCompensation('paid outside'), { resolved: 3_000 }],
+      ],
+      [
+        'but not for a compensation that was resolved before level 5',
+        [
+          (s) => s.resolveCompensation('paid outside in 0.3.0').callLands('failed'),
+          { resolved: 3_000 },
+        ],
       ],
     ]);
   });

@@ -4,6 +4,7 @@ import { startShopServices } from '../../hammer/shop-services.js';
 import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-services.js';
 import { OrderSaga } from '../../src/client/index.js';
 import type { Order } from '../../src/client/index.js';
+import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../console/browser.js';
 import { loseRows } from '../support/records.js';
@@ -278,7 +279,7 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     const refused = await apiClient(api).post(ORDER);
     assert.match(refused.text, /ORDER_CHECKS takes no orders until .*upgrade/);
     assert.equal((await earlier.repeat()).status, 201);
-    await setLevel(4);
+    await setLevel(NEWEST_LEVEL);
 
     const { id } = await place({}, api, { prefer: 'respond-async' });
 

@@ -37,7 +37,23 @@ describe('ORDER_CHECKS and ORDER_STEPS', () => {
     );
   });
 
+  it('may have retired entries beyond the limit of ten', () => {
+    const active = Array.from({ length: 10 }, (_, n) => `s${n}=http://a.test`).join();
+
+    const { custom } = parseConfig({
+      ORDER_STEPS: `old:retired = http://a.test,${active},older:retired=http://a.test`,
+    }).shopServices;
+
+    assert.deepEqual(
+      custom.filter(({ isRetired }) => isRetired).map(({ name }) => name),
+      ['old', 'older'],
+    );
+  });
+
   for (const [list, expected] of [
+    ['a:retire=http://SECRET@a.test', /entry 1 must be name=URL.*write name:retired=URL/],
+    ['a=http://a.test,a:retired=http://b.test', /entry 2 \(a\) has the name of an earlier/],
+    ['a=http://a.test/x;b:retired=http://b.test', /Separate entries with commas/],
     ['https://shop:SECRET@a.test?key=SECRET', /entry 1 must be name=URL/],
     ['Points=https://shop:SECRET@a.test', /entry 1 \(Points\) must be name=URL/],
     ['a=http://a.test,a=http://SECRET@b.test', /entry 2 \(a\) has the name of an earlier/],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { DONE, progressOf, startOrderRuns } from '../support/order-runs.js';
+import { wakePeriodAt } from '../../src/saga/client/temporal/wakes.js';
+import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
 import { anInput, anOrder } from '../support/orders.js';
 import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.js';
@@ -38,5 +39,21 @@ describe('an order with a step of the shop, under time skipping,', () => {
     const { waitingSince, endedAt } = (await progressOf(handle)).steps.at(-1)!;
     assert.equal(Math.round((Date.parse(endedAt!) - Date.parse(waitingSince!)) / 3_600_000), 24);
     assert.ok(countOf(seen, 'custom') > 100 && countOf(seen, 'custom') < 130);
+  });
+
+  it('waits for its own 14 days, and stays far below the history limit with every wake that can get through', async () => {
+    const seconds = 14 * 86_400;
+    const { ends, seen, handle } = await runs.run(
+      { ...DONE, instead: ({ operation }) => (operation === 'custom' ? 'pending' : undefined) },
+      { ...input(), isLevel5: true, waitSecondsByStep: { custom: seconds } },
+    );
+
+    assert.equal(ends, 'custom-expired');
+    const { waitingSince, expiresAt, endedAt } = (await progressOf(handle)).steps.at(-1)!;
+    assert.equal(Date.parse(expiresAt!) - Date.parse(waitingSince!), seconds * 1_000);
+    assert.equal(Math.round((Date.parse(endedAt!) - Date.parse(expiresAt!)) / 3_600_000), 0);
+    const events = (await eventsOf(handle)).length;
+    const withWakes = events * (1 + wakePeriodAt(seconds * 1_000) / countOf(seen, 'custom'));
+    assert.ok(withWakes < 51_200 / 5, `${withWakes} events`);
   });
 });

@@ -51,6 +51,7 @@ describe('a compensation that fails', () => {
     assert.equal((await progressOf(handle)).status, 'needs_attention');
     const webUi = await handle.query<{ currentDetails: string }>('__temporal_workflow_metadata');
     assert.match(webUi.currentDetails, /^\*\*needs an operator\*\*/);
+    assert.match(webUi.currentDetails, /\*\*stuck\*\* \(`never`\)/);
 
     await handle.signal('retryUndo', { ...ADA, step: 'inventory' });
     await until(() => countOf(seen, 'release') === 2);

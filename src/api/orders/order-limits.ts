@@ -3,6 +3,7 @@ import { SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
 import { VERSION_1_LIMITS } from '../../domain/limits.js';
 import type { Orders } from '../../orders/bind-orders.js';
 import type { Config } from '../../platform/config.js';
+import { activeNames } from '../../platform/downstream/shop-services.js';
 import type { FeatureCheck } from '../../platform/postgres/upgrade-level.js';
 import { UNTIL_UPGRADE } from '../problems.js';
 import type { PlaceOrderBody } from '../schemas/place-order.js';
@@ -27,7 +28,7 @@ export async function exceededLimit(
   if (body.description !== undefined && !(await isOn('orderDescriptions'))) {
     return 'body/description must be left out until an operator has run "order-saga upgrade".';
   }
-  const kind = SHOP_STEP_KINDS.find((one) => shopServices[one].length > 0);
+  const kind = SHOP_STEP_KINDS.find((one) => activeNames(shopServices[one]).length > 0);
   if (kind !== undefined && !(await isOn('shopSteps'))) {
     return `An API with ${SHOP_SETTINGS[kind]} takes no orders until an operator has run "order-saga upgrade".`;
   }

@@ -3,20 +3,26 @@ import { rulesOutRefunds } from '../../domain/dispute.js';
 import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
 import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
+import { partialCaptureAdvice, partlyCharged } from '../../domain/partial-capture.js';
 import { heldAt } from '../../domain/resolve-covers.js';
 import { isPaidOutside } from '../../domain/resolve-terms.js';
 import type { ResolveTerms } from '../../domain/resolve-terms.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
+import { notedStepsOf } from '../../orders/steps.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { Problem } from '../../platform/http/problem.js';
+import type { FeatureCheck } from '../../platform/postgres/upgrade-level.js';
 import type { Intervention } from '../../saga/model/index.js';
 import { API_PROBLEMS } from '../problems.js';
 import { madeAs } from './resolve-warnings.js';
 
 export const NO_MONEY = 'This step returns no money.';
+
+const HOLDINGS_UNKNOWN =
+  "The payment could not be read, so it is unknown what the provider has charged. Look it up in the provider's dashboard, refund any charge there, and resolve without paidOutside.";
 
 /** @throws Problem if there is a reason. */
 export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | undefined): void {
@@ -25,18 +31,20 @@ export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | un
   throw new Problem(API_PROBLEMS['paid-outside-refused'], { detail, fields: { orderId } });
 }
 
-/** @param isOn whether every process knows terms. @returns the field to add to the resolve. */
-export function termsFor(
+/** @returns the field to add to the resolve. */
+export async function termsFor(
   { order, isStale }: PaymentRead,
   paidOutside: boolean,
-  isOn: boolean,
-): { readonly terms?: ResolveTerms } {
-  if (isOn)
+  isOn: FeatureCheck,
+): Promise<{ readonly terms?: ResolveTerms }> {
+  const followsCall = paidOutside && (await isOn('paidOutsideFollowsCall'));
+  if (await isOn('resolveTerms'))
     return {
       terms: {
         view: order.payment?.view ?? null,
         ...(isStale && { isStale }),
         ...(paidOutside && { paidOutside }),
+        ...(followsCall && { followsCall }),
       },
     };
   if (paidOutside)
@@ -49,16 +57,19 @@ export const isAsStored = (stored: Intervention | undefined, paidOutside: boolea
   stored === undefined || isPaidOutside(stored) === paidOutside;
 
 /** Why the money of a stuck compensation cannot be paid outside the provider, if it cannot. */
-export function whyNotCompensation(order: OrderRow): string | undefined {
+export function whyNotCompensation({ order, isStale }: PaymentRead): string | undefined {
+  const charged = partlyCharged(notedStepsOf(order));
+  if (charged !== undefined) return partialCaptureAdvice(charged, false);
   const view = order.payment?.view ?? null;
   const isHeld =
     heldAt(order, { view, paidOutside: true }) > 0 &&
     (view !== null || !isOnlyHeld(order.steps ?? []));
   // What a lost dispute has left is certain to be owed.
   const dispute = isHeld && view?.dispute?.status === 'lost' ? null : view?.dispute;
+  const nothingHeld = isStale ? HOLDINGS_UNKNOWN : 'The provider holds no money of this order.';
   return (
     paymentWarning(view?.providerRefunds ?? [], dispute, order.input.currency) ??
-    (isHeld ? undefined : 'The provider holds no money of this order.')
+    (isHeld ? undefined : nothingHeld)
   );
 }
 

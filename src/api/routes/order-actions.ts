@@ -128,12 +128,12 @@ async function resolvePayment(
   // A resolve covers only the money that the provider is known to hold by now.
   const read = await payments.tryRead(stored);
   const { order } = read;
-  const command = { ...by, ...termsFor(read, paidOutside, await isOn('resolveTerms')) };
+  const command = { ...by, ...(await termsFor(read, paidOutside, isOn)) };
   if (order.status === 'cancelled') {
     if (!(await mirror.settle(order, command))) throw notStuck(order);
   } else {
     const isRepeat = resolveOf(paymentStepOf(order)) !== undefined;
-    if (paidOutside && !isRepeat) refusePaidOutside(order, whyNotCompensation(order));
+    if (paidOutside && !isRepeat) refusePaidOutside(order, whyNotCompensation(read));
     if (!(await orders.signalOperator(order, 'resolve', { step: 'payment', ...command })))
       throw notStuck(order);
     const after = await orders.options.store.read(order.tenant, order.id);

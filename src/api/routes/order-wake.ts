@@ -25,7 +25,7 @@ export function addOrderWakeRoute(app: HttpApp, { orders, readOrder }: RouteCont
         tags: ['orders'],
         summary: 'Wake a waiting order',
         description:
-          'The order repeats the call that it waits for, and the service’s response decides. An order that does not wait is left alone, so the request is safe to repeat.',
+          'The order repeats the call that it waits for, and the service’s response decides. An order that does not wait is left alone. The request is safe to repeat without limit: the API may drop a repeat, and the order’s own polls then end the wait.',
         params: OrderParams,
         querystring: NoQuery,
         response: {

@@ -6,6 +6,7 @@ import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
 import { isPaymentPending } from '../../orders/steps.js';
 import { PRIVATE_FIELDS } from '../../orders/store/order-rows.js';
+import { activeNames } from '../../platform/downstream/shop-services.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
@@ -138,7 +139,8 @@ function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
 /** Fills in the defaults. The fingerprint is of the body without them. */
 function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: OrderRules): Order {
   const { paymentCustomer, returnUrl, description } = body;
-  const { check, custom } = rules.shopServices;
+  const checks = activeNames(rules.shopServices.check);
+  const customSteps = activeNames(rules.shopServices.custom);
   return {
     orderId,
     tenant,
@@ -150,7 +152,7 @@ function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: O
     ...(returnUrl !== undefined && { returnUrl }),
     ...(description !== undefined && { description }),
     ...(rules.payments.capture === 'manual' && { capture: 'manual' }),
-    ...(check.length > 0 && { checks: check.map(({ name }) => name) }),
-    ...(custom.length > 0 && { customSteps: custom.map(({ name }) => name) }),
+    ...(checks.length > 0 && { checks }),
+    ...(customSteps.length > 0 && { customSteps }),
   };
 }

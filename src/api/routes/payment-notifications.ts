@@ -2,6 +2,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import { isOrderId } from '../../domain/order-id.js';
+import { isPastPayment } from '../../orders/steps.js';
 import { orderIdOfObject } from '../../platform/downstream/charges.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
@@ -53,7 +54,7 @@ export function addPaymentNotificationRoutes(app: HttpApp, context: RouteContext
 /**
  * An unknown order is no error: a provider's account may serve other systems too.
  *
- * @param isAfterCharge whether it is about a refund or a dispute. If that is unknown, an undecided order is only woken.
+ * @param isAfterCharge whether it is about a refund or a dispute. If that is unknown, an order that is not paid yet is only woken.
  */
 async function refresh(
   { reader, payments }: RouteContext,
@@ -62,7 +63,7 @@ async function refresh(
 ): Promise<void> {
   const isOurs = typeof orderId === 'string' && isOrderId(orderId);
   const order = isOurs ? await reader.readOfAnyTenant(orderId) : undefined;
-  if (order && !(await payments.refresh(order, isAfterCharge ?? order.decision !== null)))
+  if (order && !(await payments.refresh(order, isAfterCharge ?? isPastPayment(order))))
     throw deferred();
 }
 

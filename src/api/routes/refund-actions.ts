@@ -137,7 +137,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
         who,
         operator,
         why,
-        ...termsFor(read, paidOutside, await context.isOn('resolveTerms')),
+        ...(await termsFor(read, paidOutside, context.isOn)),
       };
       if (paidOutside && refund.status === 'failed') {
         const settled = await context.mirror.settleRefund(order, refund, by, requireSettleable);

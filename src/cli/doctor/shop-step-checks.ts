@@ -3,7 +3,7 @@ import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-st
 import type { ShopStepKind } from '../../domain/added-steps.js';
 import type { Config, Service } from '../../platform/config.js';
 import { callService } from '../../platform/downstream/client.js';
-import { byPlannedName } from '../../platform/downstream/shop-services.js';
+import { activeNames, byPlannedName } from '../../platform/downstream/shop-services.js';
 import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { TIMEOUT_MS } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
@@ -12,6 +12,9 @@ import { readOrders } from './orders-database.js';
 
 /** Wrong credentials, or a gateway without its service. */
 const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
+
+/** The shortest hold on a major card lasts 4 days and 18 hours. */
+const SHORTEST_HOLD_SECONDS = 410_400;
 
 interface Stored {
   readonly level: number;
@@ -25,24 +28,33 @@ export async function shopStepChecks(config: Config): Promise<readonly Check[]> 
   );
   const stored = await readStored(config);
   const settings = stored ? SHOP_STEP_KINDS.flatMap((kind) => ofSetting(config, kind, stored)) : [];
-  return [...settings, ...(await Promise.all(services))];
+  return [...settings, ...ofWait(config), ...(await Promise.all(services))];
+}
+
+function ofWait({ stepWaitSeconds, payments }: Config): Check[] {
+  if (payments.capture !== 'manual' || stepWaitSeconds <= SHORTEST_HOLD_SECONDS) return [];
+  const detail = `is ${stepWaitSeconds}, but some cards' holds expire after 4 days and 18 hours, which cancels the order`;
+  const todo = `Set it to at most ${SHORTEST_HOLD_SECONDS}, or set PAYMENT_CAPTURE=automatic.`;
+  return [{ name: 'ORDER_STEP_WAIT_SECONDS', ...warn(detail, todo) }];
 }
 
 function ofSetting(config: Config, kind: ShopStepKind, { level, planned }: Stored): Check[] {
   const name = SHOP_SETTINGS[kind];
   const entries = config.shopServices[kind].map((service) => service.name);
+  const active = activeNames(config.shopServices[kind]);
   const used = entriesIn(planned, kind);
   const missing = used.filter((entry) => !entries.includes(entry));
   if (missing.length > 0) {
-    const todo = `Keep an entry in ${name} of the workers until its orders have ended.`;
+    const todo = `Keep the entry in ${name} until its orders have ended, as name:retired=URL.`;
     return [{ name, ...fail(`lacks ${missing.join(', ')}, which open orders need`, todo) }];
   }
   if (entries.length === 0) return [];
-  if (level < LEVELS.shopSteps) {
+  if (active.length > 0 && level < LEVELS.shopSteps) {
     const detail = `needs level ${LEVELS.shopSteps}, so the API refuses new orders`;
     return [{ name, ...fail(detail, 'Run: npx order-saga upgrade') }];
   }
-  return [{ name, ...ok(`${entries.join(', ')}; open orders need ${used.join(', ') || 'none'}`) }];
+  const listed = entries.map((entry) => (active.includes(entry) ? entry : `${entry} (retired)`));
+  return [{ name, ...ok(`${listed.join(', ')}; open orders need ${used.join(', ') || 'none'}`) }];
 }
 
 /** The contract has no call without an effect, so any response to a GET counts, also a 404. */

@@ -149,7 +149,7 @@ function sentAnyway({ name, resolve, related }: Resolved): string[] {
     .filter((one) => !isDashboardRefund(one) && !sameIn(terms.view, one))
     .map(
       ({ id, status }) =>
-        `${name} was resolved as paid outside, and its call has also made the refund ${id} (${status})`,
+        `${name} was resolved as paid outside, and its call has also made the refund ${id} (${status}): ${ASK}`,
     );
 }
 

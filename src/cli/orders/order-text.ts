@@ -2,6 +2,7 @@ import { compensationAdvice, moneyAdvice, overdueAdvice } from '../../client/adv
 import {
   actionOf,
   actorOf,
+  causeText,
   detailTexts,
   isOverdue,
   money,
@@ -62,6 +63,7 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
   const { amountRefunded, currency, failure, metadata, cancelRequest, dispute } = order;
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
+  const why = cancelRequest?.cause ? `, because ${causeText(cancelRequest.cause)}` : '';
   const facts: readonly (readonly [string, string | null | undefined])[] = [
     ['needs an operator', order.attention.join(', ')],
     ['amount', money(order.amount, currency)],
@@ -86,7 +88,7 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
     ['rejected by', failure?.step],
     ['code', failure?.code],
     ['unavailable', failure?.skus?.join(', ')],
-    ['cancel', cancelRequest && `requested at ${cancelRequest.at}${by}`],
+    ['cancel', cancelRequest && `requested at ${cancelRequest.at}${by}${why}`],
     ['workflow', order.sagaId],
     ['created', order.createdAt],
     ['updated', order.updatedAt],
@@ -145,8 +147,14 @@ function nextLines(order: OrderDocument): readonly string[] {
     return [overdueAdvice(isFinal(order.status) ? 'refund' : 'order')];
   }
   const step = waitingStepOf(order);
-  if (step === 'payment') return pendingPaymentLines(order.orderId, order.nextAction);
-  return step === undefined ? [] : [`The order waits for the service of ${plain(step)}.`];
+  if (step === undefined) return [];
+  const expiresAt = order.steps.find(({ name }) => name === step)?.expiresAt;
+  return [
+    ...(step === 'payment'
+      ? pendingPaymentLines(order.orderId, order.nextAction)
+      : [`The order waits for the service of ${plain(step)}.`]),
+    ...(expiresAt ? [`The wait expires at ${plain(expiresAt)}.`] : []),
+  ];
 }
 
 /** What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown. */

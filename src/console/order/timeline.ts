@@ -1,6 +1,6 @@
 /** Puts everything that happened to an order into one list. */
 import { compensationAdvice, refundAdvice } from '../../client/advice.js';
-import { verbsOf } from '../../client/order.js';
+import { causeText, verbsOf } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/model/index.js';
@@ -103,7 +103,9 @@ function ofOrder(order: OrderDocument): Entry[] {
 
 function ofCancel({ cancelRequest: request, tenant }: OrderDocument): Entry[] {
   if (request === null) return [];
-  const facts = actorOf(request, `Tenant token ${tenant}`);
+  const facts = request.cause
+    ? { Because: causeText(request.cause) }
+    : actorOf(request, `Tenant token ${tenant}`);
   return [{ at: request.at, title: 'Cancel requested', tone: 'calm', facts }];
 }
 

@@ -6,6 +6,8 @@ import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
 import { createRefundStore } from '../store/refunds.js';
 import { FEED_SECONDS, followChanges } from './change-feed.js';
+import { createCommitCheck } from './commit-check.js';
+import type { CommitCheck } from './commit-check.js';
 import { createDuplicateGuard } from './duplicate-guard.js';
 import type { DuplicateGuard } from './duplicate-guard.js';
 import { createPaymentMirror } from './payment-mirror.js';
@@ -27,6 +29,8 @@ export interface BoundMirror {
   readonly updates: PaymentUpdates;
   /** Undefined without the capability `changes`. */
   readonly guard: DuplicateGuard | undefined;
+  /** Undefined without that capability too. */
+  readonly checkCommit: CommitCheck | undefined;
   /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
   readonly follow: (signal: AbortSignal) => Promise<void>;
 }
@@ -59,6 +63,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
     mirror,
     updates,
     guard: hasChanges ? createDuplicateGuard(mirror.store, refundStore, updates) : undefined,
+    checkCommit: hasChanges ? createCommitCheck(payment, mirror, logger) : undefined,
     follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),
   };
 }

@@ -3,6 +3,8 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { hasCompensationEnded, withView } from '../../domain/money-facts.js';
 import type { PaymentRecord, Settlement } from '../../domain/money-facts.js';
+import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
+import type { CancelCause } from '../../domain/money-gone.js';
 import type { PaymentView } from '../../domain/payment-contract.js';
 import { whyOwedAgain } from '../../domain/resolve-covers.js';
 import type { Intervention, Limits } from '../../saga/model/index.js';
@@ -33,18 +35,24 @@ export function createPaymentMirror(
 
   return {
     store,
+    cancelFor,
 
-    /** @param before the state from before the read began, which is all that the view is sure to include. */
+    /**
+     * It also requests the cancel of an undecided order whose money is gone.
+     *
+     * @param before the state from before the read began, which is all that the view is sure to include.
+     */
     async add(before: MirrorState, view: PaymentView): Promise<OrderRow> {
       const { tenant, id: orderId, status, payment } = before.order;
-      const isOnlyCharged = view.providerRefunds.length === 0 && view.dispute === null;
-      if (status === 'confirmed' && payment === null && isOnlyCharged) return before.order;
+      if (status === 'confirmed' && payment === null && isUntouched(view)) return before.order;
       const read = { view, followsCompensation: hasCompensationEnded(before.order) };
       const failedLater: RefundRow[] = [];
       const { order, events } = await inTransaction(pool, async (tx) => {
         const refunds = await refundStore.lockOfOrder(tx, tenant, orderId);
-        const state = (await store.read(orderId, tx)) ?? before;
+        let state = (await store.read(orderId, tx)) ?? before;
         const record = withView(state.order.payment, read, state.now);
+        if (await cancelFor(state.order, whyMoneyIsGone(record.view), tx))
+          state = (await store.read(orderId, tx)) ?? state;
         const { matched, covers } = withPayment(state.order, refunds, record).money;
         for (const refund of refunds) {
           const [same, cover] = [matched.get(refund.id), covers.refunds.get(refund.id)];
@@ -151,6 +159,18 @@ export function createPaymentMirror(
       return withoutRefund(order, all, refundId);
     },
   };
+
+  /** @returns whether it has requested the cancel. */
+  async function cancelFor(
+    { id: orderId, decision }: OrderRow,
+    cause: CancelCause | undefined,
+    tx?: pg.ClientBase,
+  ): Promise<boolean> {
+    if (cause === undefined || decision !== null) return false;
+    const isRequested = await store.requestCancel(orderId, cause, tx);
+    if (isRequested) logger.warn({ orderId, cause }, 'cancelling an open order: its money is gone');
+    return isRequested;
+  }
 
   /** No history has a settlement, so after a restore the log is its only record. */
   function logSettlement(orderId: string, { amount, operator }: Settlement): void {

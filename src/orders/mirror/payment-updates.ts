@@ -1,7 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
 import { paymentStepOf } from '../../domain/money-facts.js';
 import type { NextAction } from '../../domain/payment.js';
-import { termsOf } from '../../domain/resolve-terms.js';
+import { followsOwnCall, termsOf } from '../../domain/resolve-terms.js';
 import type { Service } from '../../platform/config.js';
 import { readCharge } from '../../platform/downstream/charges.js';
 import { isSettled } from '../../saga/model/index.js';
@@ -79,6 +79,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       try {
         const { current, failed } = await read(order);
         if (isStrict && failed) throw new Error('The charge lacks the fields of "changes".');
+        await deliverCancel(current);
         await wakeCompensation(current);
         return (await refreshRefunds(order, failed)) && isWoken;
       } catch (err) {
@@ -142,6 +143,14 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     return isDone;
   }
 
+  /** Tells the workflow of a cancel that the mirror has requested. If that fails, the reconciler does. */
+  async function deliverCancel({ tenant, id, decision, cancelledBy }: OrderRow): Promise<void> {
+    if (decision !== null || cancelledBy.cause === undefined) return;
+    await orders.cancel(tenant, id).catch((err: unknown) => {
+      logger.warn({ err, orderId: id }, 'a cancel is stored and will be sent later');
+    });
+  }
+
   /** A stuck compensation retries rarely, or never. Once the provider holds nothing, a call can only finish it. */
   async function wakeCompensation(order: OrderRow): Promise<void> {
     const { state, amountCharged = 0 } = order.payment?.view ?? {};
@@ -172,5 +181,5 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
 function followsItsCall(refund: RefundRow): boolean {
   const { state, resolve } = toOwnRefund(refund);
   const terms = state === 'resolved' ? termsOf(resolve) : undefined;
-  return terms?.view === null && !terms.paidOutside;
+  return terms?.view === null && followsOwnCall(terms);
 }

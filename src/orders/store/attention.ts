@@ -9,6 +9,9 @@ import { refundSaga } from '../../workflows/refund-saga.js';
 /** The time that a workflow gets, beyond the deadlines of its calls, to run its tasks and store its progress. */
 const MARGIN_MS = 15_000;
 
+/** A step's deadline may start over once. It also does while no worker takes the call, which an operator must see. */
+const DEADLINES_PER_STEP = 2;
+
 /** An order of the first release has no stored plan. It charges and reserves. */
 const VERSION_1_STEPS = 2;
 
@@ -32,24 +35,30 @@ const COMPENSATIONS = `case when o.plan is null then ${VERSION_1_STEPS} else (
 
 export const interval = (ms: number | string): string => `(${ms}) * interval '1 millisecond'`;
 
-/** The SQL of how long an order may wait at the step that it waits for. */
+/** The SQL of how long an order may wait at the step that it waits for. Only orders from level 5 store that. */
 export function orderWaitMs(row: string, limits: Limits): string {
   const byStep = Object.keys(orderSaga.steps).map(
     (name) => [name, waitDeadlineMs(stepOf(orderSaga, name).wait, limits)] as const,
   );
-  const step = declaredName(`jsonb_path_query_first(${row}.steps, ${WAITING_STEP}) ->> 'name'`);
-  return `coalesce((${asJson(Object.fromEntries(byStep))} ->> ${step})::float8, ${waitDeadlineMs(undefined, limits)})`;
+  const field = (name: string): string =>
+    `(jsonb_path_query_first(${row}.steps, ${WAITING_STEP}) ->> '${name}')`;
+  return `coalesce(
+    extract(epoch from ${field('expiresAt')}::timestamptz - ${field('waitingSince')}::timestamptz)::float8 * 1000,
+    (${asJson(Object.fromEntries(byStep))} ->> ${declaredName(field('name'))})::float8,
+    ${waitDeadlineMs(undefined, limits)})`;
 }
 
 /** The order's own value, or null, for the alias `o`. @param at the SQL of the time at which it is judged. */
 export function attentionOfOrder(limits: Limits, at = 'now()'): string {
-  const stepMs = callMs(limits.stepDeadlineMs, limits);
+  const deadlineMs = callMs(limits.stepDeadlineMs, limits);
+  const stepMs = DEADLINES_PER_STEP * deadlineMs;
   const compensationMs = callMs(limits.attentionAfterSeconds * 1_000, limits);
   // A poll may be in flight at the wait's deadline, and one more follows it. The end of the wait is stored.
+  // The read of the payment before the commit has a deadline too.
   const allowedMs = `case
     when o.status = 'compensating' then ${COMPENSATIONS} * ${compensationMs}
     when ${isWaitingRow('o')} then ${orderWaitMs('o', limits)} + ${2 * stepMs}
-    else coalesce(cardinality(o.plan), ${VERSION_1_STEPS})::bigint * ${stepMs} end`;
+    else coalesce(cardinality(o.plan), ${VERSION_1_STEPS})::bigint * ${stepMs} + ${deadlineMs} end`;
   return valueOf('o', 'compensation-stuck', allowedMs, at);
 }
 

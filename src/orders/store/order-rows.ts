@@ -3,6 +3,7 @@ import type { ShopStepKind } from '../../domain/added-steps.js';
 import type { Attention } from '../../domain/attention.js';
 import { withoutUnits } from '../../domain/items.js';
 import type { PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
+import type { CancelCause } from '../../domain/money-gone.js';
 import { moneyOf } from '../../domain/order-money.js';
 import type { Money } from '../../domain/order-money.js';
 import type { Order, OrderItem } from '../../domain/order.js';
@@ -10,7 +11,7 @@ import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
-import { attentionList, attentionOfOrder } from './attention.js';
+import { attentionList, attentionOfOrder, orderWaitMs } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
 import { PAYMENT_COLUMN, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
 import type { Actor, RefundRow } from './refund-rows.js';
@@ -70,18 +71,20 @@ export const ORDERS_TABLE: SagaTable<Order> = {
 /** The select list of an `OrderRequest`, for the alias `o`. */
 export const REQUEST_COLUMNS = columnsOf(ORDERS_TABLE);
 
-const OWN_COLUMNS = `${REQUEST_COLUMNS}, o.cancelled_by, o.redacted_at, o.settled_refunds`;
+const ownColumns = (limits: Limits): string =>
+  `${REQUEST_COLUMNS}, o.cancelled_by, o.redacted_at, o.settled_refunds,
+    case when o.status = 'processing' then ${orderWaitMs('o', limits)} end as wait_ms`;
 
 const REFUNDS = `
   select jsonb_agg(r order by r.created_at, r.refund_id) from order_refunds r where r.order_id = o.order_id`;
 
 /** The select list of an `OrderRow`, for the alias `o`. */
 export const orderColumns = (limits: Limits): string =>
-  `${OWN_COLUMNS}, ${PAYMENT_COLUMN}, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention`;
+  `${ownColumns(limits)}, ${PAYMENT_COLUMN}, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention`;
 
 /** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>
-  `${OWN_COLUMNS}, array_remove(array[${attentionOfOrder(limits, at)}], null) as attention`;
+  `${ownColumns(limits)}, array_remove(array[${attentionOfOrder(limits, at)}], null) as attention`;
 
 /** An order's request and steps, without what other tables add. */
 export interface OrderRequest extends SagaRow<Order>, PrivateFields {}
@@ -99,7 +102,9 @@ export interface OrderRow extends OrderRequest {
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
   readonly attention: readonly Attention[];
-  readonly cancelledBy: Actor;
+  readonly cancelledBy: Actor & { readonly cause?: CancelCause };
+  /** How long its waiting step may wait in all, if it is `processing` and has one. */
+  readonly waitMs?: number | undefined;
   readonly redactedAt?: Date | undefined;
 }
 
@@ -109,6 +114,7 @@ export function toOrderRow(row: Columns): OrderRow {
     attention: row['attention'] as readonly Attention[],
     settledRefunds: (row['settled_refunds'] ?? []) as readonly SettledRefund[],
     cancelledBy: row['cancelled_by'] ?? {},
+    waitMs: (row['wait_ms'] ?? undefined) as number | undefined,
     redactedAt: (row['redacted_at'] ?? undefined) as Date | undefined,
   };
   const refunds = ((row['refunds'] ?? []) as Columns[]).map(toRefundRow);

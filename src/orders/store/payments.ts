@@ -1,6 +1,7 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
 import type { PaymentRecord } from '../../domain/money-facts.js';
+import type { CancelCause } from '../../domain/money-gone.js';
 import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
@@ -66,6 +67,15 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       await tx.query(ADD_EVENT, [tenant, event.type, id, event.source, event.body]);
     },
 
+    /** Requests the cancel of an undecided order, unless someone has. The commit's compare-and-set then sees it. */
+    async requestCancel(
+      orderId: string,
+      cause: CancelCause,
+      db: Queryable = pool,
+    ): Promise<boolean> {
+      return (await db.query(REQUEST_CANCEL, [orderId, { cause }])).rowCount === 1;
+    },
+
     /** Makes a worker read this payment, as if the change feed had listed it. */
     async requestRead(orderId: string): Promise<void> {
       await pool.query('insert into payment_reads (order_id) values ($1)', [orderId]);
@@ -108,6 +118,10 @@ const SAVE = `
   values ($1, $2, $3, $4, $5, $6, $7, $8)
   on conflict (order_id) do update set view = $2, seen_at = $3, settlements = $4, announced = $5,
     follows_compensation = $6, owed_minor = $7, open_state = $8`;
+
+const REQUEST_CANCEL = `
+  update orders set cancel_requested_at = now(), cancelled_by = $2
+  where order_id = $1 and decision is null and cancel_requested_at is null`;
 
 const ADD_EVENT = 'select webhook_add_event($1, $2, $3, $4, null, $5)';
 

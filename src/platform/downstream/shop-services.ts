@@ -6,10 +6,15 @@ import type { Variables } from '../variables.js';
 import { toService } from './service.js';
 import type { Service } from './service.js';
 
+/** Retired entries do not count. */
 const MAX_ENTRIES = 10;
+
+const RETIRED = ':retired';
 
 export interface ShopService extends Service {
   readonly name: string;
+  /** Open orders can still call it, and new orders do not plan it. */
+  readonly isRetired?: true;
   /** Of the forward call: the slash at the end of the URL, if it has one. Django, for one, needs it. */
   readonly path: string;
 }
@@ -24,6 +29,10 @@ export const byPlannedName = (services: ShopServices): ReadonlyMap<string, ShopS
     ),
   );
 
+/** The entries that a new order plans. */
+export const activeNames = (services: readonly ShopService[]): string[] =>
+  services.filter(({ isRetired }) => !isRetired).map(({ name }) => name);
+
 /** Reports only the first bad entry, because the next may be the rest of a password with a comma. */
 export function readShopServices(variables: Variables, setting: string): readonly ShopService[] {
   const entries = (variables.text(setting) ?? '')
@@ -31,33 +40,46 @@ export function readShopServices(variables: Variables, setting: string): readonl
     .flatMap((one) => one.trim() || []);
   const services: ShopService[] = [];
   for (const [index, entry] of entries.entries()) {
-    const [, name = '', url = ''] = /^([^=]*?)\s*=\s*(.*)$/s.exec(entry) ?? [];
+    const [, label = '', url = ''] = /^([^=]*?)\s*=\s*(.*)$/s.exec(entry) ?? [];
+    const isRetired = label.endsWith(RETIRED);
+    const name = isRetired ? label.slice(0, -RETIRED.length) : label;
     const isShown =
       /^[\p{L}\w .-]{1,64}$/u.test(name) && (url.includes('://') || !url.includes('@'));
     const where = `${setting}: entry ${index + 1}${isShown ? ` (${name})` : ''}`;
-    const flaw = flawOfName(name, services) ?? flawOfUrl(url);
+    const flaw = flawOfName(name, services, isRetired) ?? flawOfUrl(url);
     if (flaw !== undefined) {
       variables.reject(`${where} ${flaw}${hintFor(entry)}`);
       break;
     }
     const service = toService(variables, { url: where, token: '' }, url, undefined);
-    services.push({ ...service, name, path: trailingSlashOf(url) });
+    services.push({
+      ...service,
+      name,
+      path: trailingSlashOf(url),
+      ...(isRetired && { isRetired }),
+    });
   }
   return services;
 }
 
 const trailingSlashOf = (url: string): string => (new URL(url).pathname.endsWith('/') ? '/' : '');
 
-function flawOfName(name: string, earlier: readonly ShopService[]): string | undefined {
+function flawOfName(
+  name: string,
+  earlier: readonly ShopService[],
+  isRetired: boolean,
+): string | undefined {
   if (!/^[a-z0-9-]{1,64}$/.test(name))
-    return 'must be name=URL, the name 1–64 lower-case letters, digits and hyphens.';
+    return 'must be name=URL, the name 1–64 lower-case letters, digits and hyphens. To retire it, write name:retired=URL.';
   if (earlier.some((one) => one.name === name)) return 'has the name of an earlier entry.';
-  return earlier.length < MAX_ENTRIES ? undefined : `is past the limit of ${MAX_ENTRIES} entries.`;
+  return isRetired || activeNames(earlier).length < MAX_ENTRIES
+    ? undefined
+    : `is past the limit of ${MAX_ENTRIES} entries.`;
 }
 
 function flawOfUrl(url: string): string | undefined {
   // A second entry would pass for a part of this URL, and never run.
-  if (/\s|[;|][\w-]+=https?:/i.test(url))
+  if (/\s|[;|][\w:-]+=https?:/i.test(url))
     return 'has more text after its URL. Separate entries with commas.';
   if (/^https?:\/\//i.test(url) && URL.canParse(url)) return undefined;
   return `must have a URL with a host, that begins with http:// or https://.${ENCODE_PASSWORD} Write a comma as %2C.`;

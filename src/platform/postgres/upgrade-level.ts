@@ -1,7 +1,7 @@
 /** `order-saga upgrade` raises a deployment's level, which turns on what older processes cannot handle. */
 import type { Queryable } from '../../util/queryable.js';
 
-/** The level from which each feature is on. The first build of 0.1.0 (de654b5) handles level 1, its second build (dd6131c) level 2, 0.2.0 level 3, and 0.3.0 level 4. */
+/** The level from which each feature is on. The first build of 0.1.0 (de654b5) handles level 1, its second build (dd6131c) level 2, 0.2.0 level 3, 0.3.0 level 4, and 0.4.0 level 5. */
 export const LEVELS = {
   /** Workflow input version 2: pending payments, manual capture, refunds, local steps and added steps. */
   workflowVersion2: 2,
@@ -24,6 +24,10 @@ export const LEVELS = {
   shopSteps: 4,
   /** Started orders go first, and a deadline that passes in the task queue starts over. */
   priorities: 4,
+  /** `isLevel5` in the start input of new orders. */
+  level5Workflows: 5,
+  /** A resolve with `paidOutside` follows a refund that the stuck call has made. */
+  paidOutsideFollowsCall: 5,
 } as const;
 
 export type Feature = keyof typeof LEVELS;

@@ -1,4 +1,5 @@
 /** Settings for the API's clients, the command line, and the processing of orders. */
+import { DEFAULT_STEP_WAIT_SECONDS } from '../../domain/added-steps.js';
 import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../../domain/limits.js';
 import { STEP_EXECUTIONS } from '../../saga/model/index.js';
 import { readEncryptionKeys } from '../temporal/encryption-keys.js';
@@ -21,6 +22,9 @@ const milliseconds = (fallback: number) => integer(fallback, 1, 2_147_483_647 - 
 
 /** At most a year. */
 const seconds = (fallback: number) => integer(fallback, 1, 31_536_000);
+
+/** 14 days. */
+const MAX_STEP_WAIT_SECONDS = 1_209_600;
 
 const encryptionKeys = { read: readEncryptionKeys };
 
@@ -109,6 +113,15 @@ export const ORDERS = {
     usedBy: API_AND_WORKER,
     description: 'The timeout of all attempts of a step. After it the order is compensated.',
   }),
+  stepWaitSeconds: setting(
+    'ORDER_STEP_WAIT_SECONDS',
+    integer(DEFAULT_STEP_WAIT_SECONDS, 1, MAX_STEP_WAIT_SECONDS),
+    {
+      usedBy: API_AND_WORKER,
+      description:
+        'How long a step in ORDER_STEPS may wait, up to 14 days. An open order keeps the value that it began with.',
+    },
+  ),
   stepExecution: setting('STEP_EXECUTION', oneOf('regular', STEP_EXECUTIONS), {
     usedBy: API_AND_WORKER,
     description: [

@@ -93,8 +93,10 @@ const shopServices = { read: readShopServices };
 export const SHOP_STEPS = {
   check: setting(SHOP_SETTINGS.check, shopServices, {
     usedBy: API_AND_WORKER,
-    description:
+    description: [
       'Services that may reject an order before its payment: up to ten name=URL, separated by commas.',
+      'Only open orders still call an entry name:retired=URL.',
+    ],
   }),
   custom: setting(SHOP_SETTINGS.custom, shopServices, {
     usedBy: API_AND_WORKER,

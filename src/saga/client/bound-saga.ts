@@ -103,6 +103,7 @@ export type SagaRuntime<Input = AnyInput> = Internals<Input> & {
 
   /**
    * Makes a waiting step repeat its call now. Call it from a webhook. It does nothing unless the saga waits.
+   * Once the history is long, it drops repeats that follow each other closely.
    *
    * @throws EngineUnavailable if the signal did not arrive. The next poll or wait check makes up for it.
    */

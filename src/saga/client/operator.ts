@@ -6,7 +6,6 @@ import {
   OPERATOR_SIGNALS,
   readOperatorCommand,
   stepOf,
-  WAKE_SIGNAL,
 } from '../common/index.js';
 import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
@@ -18,6 +17,7 @@ import { callEngine } from './temporal/calls.js';
 import { isEngineUnavailable } from './temporal/errors.js';
 import { lookUp } from './temporal/runs.js';
 import type { Signals } from './temporal/signals.js';
+import { sendWake } from './temporal/wakes.js';
 
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */
 const TEMPORAL_WAIT_MS = 3_000;
@@ -49,12 +49,14 @@ export function createOperatorActions<Input>(
       const row = await waitingRow(tenant, id);
       if (row === undefined) return;
       const workflowId = row.compensatedBy ?? row.workflowId;
-      const handle = client.workflow.getHandle(workflowId);
-      await callEngine(client, () => handle.signal(WAKE_SIGNAL)).catch(async (error: unknown) => {
-        if (!(error instanceof WorkflowNotFoundError)) throw error;
-        // The reconciler finds a closed workflow in visibility, but not one that Temporal has lost.
-        if ((await lookUp(client, workflowId)).kind === 'unknown') await recover(row);
-      });
+      const step = row.steps?.find(isWaiting)?.name ?? '';
+      await callEngine(client, () => sendWake(client, workflowId, step)).catch(
+        async (error: unknown) => {
+          if (!(error instanceof WorkflowNotFoundError)) throw error;
+          // The reconciler finds a closed workflow in visibility, but not one that Temporal has lost.
+          if ((await lookUp(client, workflowId)).kind === 'unknown') await recover(row);
+        },
+      );
     },
 
     waitingRow,

@@ -118,6 +118,16 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
    * cannot always replay. Default: false.
    */
   readonly prioritize?: boolean | (() => Promise<boolean>) | undefined;
+  /**
+   * Whether new workflows get the flag `isLevel5` of `SagaStart`.
+   * @internal
+   */
+  readonly isLevel5?: () => Promise<boolean>;
+  /**
+   * By declared step, in place of its `wait.deadlineSeconds`. Only workflows with that flag get it.
+   * @internal
+   */
+  readonly waitSecondsByStep?: Readonly<Record<string, number>>;
   /** @internal */
   readonly legacy?: LegacyWorkflows<Input>;
 }
@@ -140,6 +150,8 @@ const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
   retentionSeconds: 1,
   sweep: 1,
   prioritize: 1,
+  isLevel5: 1,
+  waitSecondsByStep: 1,
   legacy: 1,
   eagerClient: 1,
   onRequest: 1,

@@ -16,7 +16,7 @@ const RANKS: Readonly<Record<StepState | CompensationState, number>> = {
 
 /** The fields of a step's forward call and of its compensation. The last two outlive a change of state. */
 const CALL_FIELDS = {
-  state: ['attempts', 'waitingSince', 'endedAt', 'startedAt', 'lastError'],
+  state: ['attempts', 'waitingSince', 'expiresAt', 'endedAt', 'startedAt', 'lastError'],
   compensationState: ['compensationEndedAt', 'compensationStartedAt', 'compensationLastError'],
 } as const satisfies Record<StateField, readonly (keyof StepRecord)[]>;
 

@@ -54,6 +54,17 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
    * @internal
    */
   readonly isPrioritized?: boolean;
+  /**
+   * The one flag for what workers of 0.3.0 cannot replay. A failing compensation then holds up the next one only
+   * briefly, and a waiting step records when it expires. Only the order app sets it, from its upgrade level 5.
+   * @internal
+   */
+  readonly isLevel5?: boolean;
+  /**
+   * By declared step, in place of its `wait.deadlineSeconds`.
+   * @internal
+   */
+  readonly waitSecondsByStep?: Readonly<Record<string, number>>;
   /** Set by the test kit, whose faults take time: the deadlines in `limits` also apply to steps that have their own. */
   readonly hasFixedDeadlines?: boolean;
 }
@@ -75,6 +86,8 @@ export interface StepContext extends RunContext {
   readonly isFirstStart: boolean;
   /** True if the workflow understands `pending()` from this call. */
   readonly canWait?: boolean;
+  /** True if the step has returned `pending()` earlier in this run. */
+  readonly isPoll?: boolean;
   /** True for the step of a forward-only saga. Like a compensation, it is skipped once settled, and never aborted. */
   readonly isForwardOnly?: boolean;
   /** For a compensation: what this run knows of the step's forward call. */
@@ -130,6 +143,11 @@ export interface StepAttempt {
    * @internal
    */
   readonly detailFields?: readonly string[] | undefined;
+  /**
+   * Whether an earlier forward call, of any run, has returned `pending()`. Never set in a forward-only saga.
+   * @internal
+   */
+  readonly hasWaited?: boolean;
 }
 
 /** The `ApplicationFailure` types that the library throws. */

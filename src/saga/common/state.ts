@@ -40,6 +40,11 @@ export interface StepRecord {
   readonly startedAt?: string;
   /** When the step began to wait for an outside event. It waits for as long as it has no `endedAt`. */
   readonly waitingSince?: string;
+  /**
+   * When that wait expires.
+   * @internal
+   */
+  readonly expiresAt?: string;
   readonly endedAt?: string;
   /** The last error of a call that has not succeeded. */
   readonly lastError?: string;

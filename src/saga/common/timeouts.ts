@@ -46,6 +46,19 @@ export function allowedDelayMs(
 export const waitDeadlineMs = (wait: StepWait | undefined, limits: Limits): number =>
   (wait?.deadlineSeconds ?? limits.waitDeadlineSeconds ?? 1_800) * 1_000;
 
+/**
+ * The time that all other compensations of a saga get before its last one begins. The order app promises that refund
+ * within 30 s of the first compensation, also on a busy worker.
+ */
+const HEAD_STARTS_MS = 15_000;
+
+/** A healthy call ends within this time, so the compensations also take effect in turn after a pause of the workers. */
+const MIN_HEAD_START_MS = 1_000;
+
+/** How long a compensation may hold up the next: an equal share of the time that is left. */
+export const headStartMs = (spentMs: number, laterCompensations: number): number =>
+  Math.max(MIN_HEAD_START_MS, Math.floor((HEAD_STARTS_MS - spentMs) / laterCompensations));
+
 /** An event that comes before the wait is stored wakes nobody, so the first poll is early. */
 export const FIRST_POLL_MS = 5_000;
 

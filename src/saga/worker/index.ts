@@ -22,6 +22,7 @@ import {
 import { stepInterceptor } from './step-interceptor.js';
 import type { AttemptListener, AttemptReport } from './step-interceptor.js';
 import { createStoreActivities } from './store-activities.js';
+import type { BeforeCommit } from './store-activities.js';
 import { WAIT_ROUND_SECONDS, checkWaits } from './wait-checks.js';
 
 export type { AttemptReport };
@@ -48,6 +49,8 @@ export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'checkIn'> {
   readonly schedules?: ScheduleSettings | false;
   /** Reports each attempt of a step or a compensation. */
   readonly onAttempt?: AttemptListener;
+  /** @internal */
+  readonly beforeCommit?: BeforeCommit;
 }
 
 /**
@@ -85,7 +88,7 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
   return {
     name: 'order-saga',
     configureWorker: ({ activities = {}, interceptors, ...rest }) => {
-      const writes = createStoreActivities(sagaNamed);
+      const writes = createStoreActivities(sagaNamed, options.beforeCommit);
       const own = { ...writes, ...createMaintenance(options.sagas, options) };
       // Without Schedules, a user's activity may take the place of a maintenance activity.
       requireFreeNames(activities, schedules ? own : writes);

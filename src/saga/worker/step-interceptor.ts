@@ -118,7 +118,7 @@ function runStep(
     if (before !== undefined) return skipped(before);
     const leased = await leasing?.lease(context, current);
     if (leased !== undefined && 'settled' in leased) return skipped(leased.settled);
-    const ending = await callOnce(() => ({ ...begin(), ...retriesIn(current) }), toFailure);
+    const ending = await callOnce(() => ({ ...begin(), ...earlierCallsIn(current) }), toFailure);
     const settled = await leased?.release(ending);
     if (ending.error === undefined) return { attempts, result: ending.result };
     if (settled !== undefined && settled[field] !== 'refused') return skipped(settled);
@@ -151,9 +151,12 @@ function runStep(
     }
   }
 
-  function retriesIn(row: Row): Pick<StepAttempt, 'retries'> {
+  /** The row knows of other runs' waits, and the run knows of one that a restore has taken from the row. */
+  function earlierCallsIn(row: Row): Pick<StepAttempt, 'retries' | 'hasWaited'> {
+    const { interventions = [], waitingSince } =
+      row?.steps?.find(({ name }) => name === step) ?? {};
+    if (!isPersistent) return context.isPoll || waitingSince ? { hasWaited: true } : {};
     if (!context.isForwardOnly) return {};
-    const { interventions = [] } = row?.steps?.find(({ name }) => name === step) ?? {};
     const count = interventions.filter(({ action }) => action === 'retry').length;
     return {
       retries: {

@@ -12,12 +12,23 @@ const RELEASE_WAIT_MS = 1_000;
 
 type Saga = SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>;
 
-export function createStoreActivities(sagaNamed: (name: string) => Saga): StoreActivities {
+/**
+ * Runs before each attempt of a commit. It stops the commit by requesting a cancel, and postpones it by throwing.
+ * @internal
+ */
+export type BeforeCommit = (write: SagaWrite, isFirstRun: boolean) => Promise<void>;
+
+export function createStoreActivities(
+  sagaNamed: (name: string) => Saga,
+  beforeCommit?: BeforeCommit,
+): StoreActivities {
   return {
     async commitSaga(write) {
       const saga = await beforeDecision(write);
       if (write.isCancelled || (await hasDiverged(saga, write))) {
         await saga.options.store.requestCancel(write.tenant, write.id);
+      } else {
+        await beforeCommit?.(write, write.start.isFirstStart && !isReset(write));
       }
       const decision = await save(write, confirmedOutcome(write.result)).catch((error: unknown) =>
         abortIfCancelled(saga, write, error),

@@ -173,8 +173,9 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
 /** A waiting step's later call has no new effect, and its activity succeeds although the result may still be pending. */
 function asPoll(call: StepCall): StepCall {
   const { key, sagaStep } = call.input;
+  const input = { ...call.input, sagaStep: { ...sagaStep, isPoll: true } };
   const summary = callSummary(`Poll: is ${sagaStep.step} still pending?`, key, sagaStep.id);
-  return { ...call, options: { ...call.options, summary } };
+  return { ...call, input, options: { ...call.options, summary } };
 }
 
 function retryUntil(deadlineMs: number): Pick<ActivityOptions, 'scheduleToCloseTimeout' | 'retry'> {

@@ -10,6 +10,7 @@ import {
 import {
   actionOfSignal,
   actionsIn,
+  headStartMs,
   isSettled,
   isStoredAction,
   OPERATOR_SIGNALS,
@@ -37,7 +38,7 @@ import type { Progress } from './progress.js';
  */
 export function openPersistentCalls(
   definition: SagaDefinition,
-  { id, input, plan }: SagaStart,
+  { id, input, plan, isLevel5 }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
   run: (name: string, isStuck: boolean) => Promise<StepResult> = calls.runPersistent,
@@ -62,8 +63,34 @@ export function openPersistentCalls(
     });
   }
 
-  /** A stuck call does not hold up the others, but the saga waits for it. */
-  return async (steps) => {
+  return isLevel5 ? withHeadStarts : untilEachIsStuck;
+
+  /** Begins each call once the one before has ended, is stuck, or has had its head start. The saga waits for all. */
+  async function withHeadStarts(steps: readonly string[]): Promise<void> {
+    const begunMs = Date.now();
+    const settling: Promise<void>[] = [];
+    for (const [index, name] of steps.entries()) {
+      settling.push(settle(name));
+      const later = steps.length - 1 - index;
+      if (later === 0) break;
+      await condition(
+        () => progress.of(name)[field] !== 'running',
+        headStartMs(Date.now() - begunMs, later),
+        { summary: `Head start: ${name}` },
+      );
+    }
+    await Promise.all(settling);
+  }
+
+  async function settle(name: string): Promise<void> {
+    progress.update(name, { [field]: 'running' });
+    const failure = await attempt(name, false);
+    if (failure !== undefined && (await markStuck(name, failure)))
+      await untilSettled(name, failure);
+  }
+
+  /** Begins each call once the one before has ended or is stuck. The saga waits for all. */
+  async function untilEachIsStuck(steps: readonly string[]): Promise<void> {
     const stuck: Promise<void>[] = [];
     /** The calls that have failed without a rejection, as in an outage. */
     const failing: string[] = [];
@@ -80,7 +107,7 @@ export function openPersistentCalls(
       }
     }
     await Promise.all(stuck);
-  };
+  }
 
   /** @returns the failure, or undefined if the call is settled now. */
   async function attempt(

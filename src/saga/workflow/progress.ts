@@ -8,6 +8,7 @@ import {
   TimeoutFailure,
   upsertSearchAttributes,
 } from '@temporalio/workflow';
+import { codeSpan } from '../../util/code-span.js';
 import { reasonOf } from '../../util/reason-of.js';
 import {
   DEADLINE_ERROR,
@@ -105,7 +106,8 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
     const lines = all.flatMap((step) => {
       const { name, key, state, compensationKey, compensationState } = step;
       const { run, compensate = '' } = labelsOf(definition, name, start.input, all);
-      const cause = compensationState === 'stuck' ? ` (${step.compensationLastError ?? ''})` : '';
+      const cause =
+        compensationState === 'stuck' ? ` (${codeSpan(step.compensationLastError ?? '')})` : '';
       const compensation = `- ${compensate}: **${compensationState}**${cause}, key \`${compensationKey}\``;
       const forward = `- ${run}: **${isWaiting(step) ? 'waiting' : state}**, key \`${key}\``;
       return compensationState === 'none' ? [forward] : [forward, compensation];

@@ -11,6 +11,7 @@ import {
 import {
   FIRST_POLL_MS,
   isPending,
+  partsOf,
   pollDelayMs,
   SAGA_FAILURES,
   stepOf,
@@ -44,7 +45,7 @@ interface Waits {
 /** Accepts the wake signal. It only leads to another call, so early, late, repeated and lost signals are harmless. */
 export function openWaits(
   definition: SagaDefinition,
-  { limits, stepExecution, isSwept }: SagaStart,
+  { limits, stepExecution, isSwept, isLevel5, waitSecondsByStep }: SagaStart,
   progress: Progress,
   calls: SagaCalls,
 ): Waits {
@@ -67,7 +68,10 @@ export function openWaits(
   ): Promise<StepResult> {
     if (!isPending(first.result)) return first;
     const waitingSince = progress.of(name).waitingSince ?? new Date().toISOString();
-    progress.update(name, { waitingSince }, { reported: first.result });
+    const expiry = isLevel5 && {
+      expiresAt: new Date(Date.parse(waitingSince) + deadlineMsOf(name)).toISOString(),
+    };
+    progress.update(name, { waitingSince, ...expiry }, { reported: first.result });
     await calls.recordProgress(`Waiting: ${name}`);
     const timer = new CancellationScope();
     try {
@@ -77,13 +81,19 @@ export function openWaits(
     }
   }
 
+  function deadlineMsOf(name: string): number {
+    const deadlineSeconds = waitSecondsByStep?.[partsOf(definition, name).step];
+    const wait = deadlineSeconds ? { deadlineSeconds } : stepOf(definition, name).wait;
+    return waitDeadlineMs(wait, limits);
+  }
+
   async function poll(name: string, call: Call, timer?: CancellationScope): Promise<StepResult> {
     const { wait } = stepOf(definition, name);
     const begunMs = Date.now();
     // A timer and not the clock, so that a new release may change the deadline without breaking replay.
     const deadline = { hasPassed: false };
     timer
-      ?.run(() => sleep(waitDeadlineMs(wait, limits), { summary: `Deadline: ${name}` }))
+      ?.run(() => sleep(deadlineMsOf(name), { summary: `Deadline: ${name}` }))
       .then(
         () => (deadline.hasPassed = true),
         () => undefined,
@@ -94,7 +104,7 @@ export function openWaits(
       const waitedMs = Date.now() - begunMs;
       // Workers of 0.1.0 expect a timer here, so a wait with checks sets one that the deadline overtakes.
       const isQuiet = isChecked && timer && !isDown && waitedMs >= FIRST_POLL_MS;
-      const delayMs = isQuiet ? waitDeadlineMs(wait, limits) : pollDelayMs(wait, waitedMs);
+      const delayMs = isQuiet ? deadlineMsOf(name) : pollDelayMs(wait, waitedMs);
       await condition(() => isWoken || deadline.hasPassed, delayMs, {
         summary: `Until the next poll: ${name}`,
       });

@@ -111,6 +111,21 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await assertOwedAgain();
     });
 
+    it('counts once after paidOutside if its call lands late, and is owed again if that fails', async () => {
+      await stickRefund({}, { fault: 'hold' });
+      await resolve(OUTSIDE);
+
+      await stack.payment.release();
+
+      await until(async () => (await refund()).providerRefundId !== undefined);
+      assert.deepEqual([(await order()).amountRefunded, await refundable()], [1_000, 2_000]);
+      await assertExplained(/its call has also made the refund .*whether they have paid/);
+      await atProvider('refund-result', FAILED);
+      await untilRefund('failed');
+      assert.deepEqual([(await order()).amountRefunded, await refundable()], [0, 3_000]);
+      await assertExplained(/its call has also made the refund .*failed/);
+    });
+
     it('follows the dispute that was open at the resolve', async () => {
       await stickRefund();
       await atProvider('dispute', { notify: false });

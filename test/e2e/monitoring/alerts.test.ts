@@ -164,6 +164,14 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 12: ['ServiceUnavailable'] },
   },
   {
+    what: 'a review expires, after customers have abandoned their payments',
+    samples: {
+      'order_saga_orders_ended_total{reason="payment-expired"}': counter([1, HOUR]),
+      'order_saga_orders_ended_total{reason="custom-expired"}': '0x10 1x49',
+    },
+    fired: { 9: [], 12: ['ServiceUnavailable'] },
+  },
+  {
     what: 'compensations fail, and then need an operator',
     samples: {
       [attempts('unknown', 'undo')]: counter([0, 10], [2, 50]),

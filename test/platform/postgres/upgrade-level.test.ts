@@ -41,8 +41,8 @@ describe('order-saga upgrade', () => {
       const results = [jsonOf(await upgrade('--json')), jsonOf(await upgrade('--json'))];
 
       assert.deepEqual(results, [
-        { workflowVersion: 2, level: 4, isChanged: true },
-        { workflowVersion: 2, level: 4, isChanged: false },
+        { workflowVersion: 2, level: 5, isChanged: true },
+        { workflowVersion: 2, level: 5, isChanged: false },
       ]);
       assert.equal(await levelOf(database.pool), 4);
     });
@@ -82,8 +82,8 @@ describe('order-saga upgrade', () => {
     const [forced, repeated] = [await upgrade('--force'), await upgrade()];
 
     assert.deepEqual([forced.exitCode, repeated.exitCode], [0, 0]);
-    assert.match(forced.out, /now at level 4/);
-    assert.match(repeated.out, /already at level 4/);
+    assert.match(forced.out, /now at level 5/);
+    assert.match(repeated.out, /already at level 5/);
   });
 
   it('ignores current and newer processes, the library, other programs and other databases', async () => {
@@ -115,7 +115,7 @@ describe('order-saga upgrade', () => {
 
   it('is what doctor asks for below the newest level', async () => {
     const found = [];
-    for (const level of [1, 2, 3, 4, 5]) {
+    for (const level of [1, 2, 3, 4, 5, 6]) {
       await setLevel(level);
       const checks = await Promise.all(postgresChecks(parseConfig({ DATABASE_URL: database.url })));
       const { state, detail } = checks.find(({ name }) => name === 'workflow version')!;
@@ -123,11 +123,12 @@ describe('order-saga upgrade', () => {
     }
 
     assert.deepEqual(found, [
-      'warn: new orders start on version 1, at upgrade level 1 of 4',
-      'warn: new orders start on version 2, at upgrade level 2 of 4',
-      'warn: new orders start on version 2, at upgrade level 3 of 4',
-      'ok: new orders start on version 2, at upgrade level 4',
-      'warn: at upgrade level 5, but this release handles only level 4; deploy a newer release',
+      'warn: new orders start on version 1, at upgrade level 1 of 5',
+      'warn: new orders start on version 2, at upgrade level 2 of 5',
+      'warn: new orders start on version 2, at upgrade level 3 of 5',
+      'warn: new orders start on version 2, at upgrade level 4 of 5',
+      'ok: new orders start on version 2, at upgrade level 5',
+      'warn: at upgrade level 6, but this release handles only level 5; deploy a newer release',
     ]);
   });
 });

@@ -35,7 +35,7 @@ export function cleanRun(): Run {
 export function journalOf({ payment, inventory, others, reserved }: Run): Journal {
   const stock = [{ sku: 'DEFAULT', onHand: 5, reserved, available: 5 - reserved }];
   const entries: Entry[] = [
-    { type: 'plan', seed: 'test', minutes: 1, attentionAfterMs: 5_000 },
+    { type: 'plan', seed: 'test', minutes: 1, attentionAfterMs: 5_000, stepDeadlineMs: 6_000 },
     ...others,
     { type: 'payment-ledger', lines: payment },
     { type: 'inventory-ledger', lines: inventory },

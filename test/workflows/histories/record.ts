@@ -56,6 +56,7 @@ async function record({
   stepExecution,
   shopSteps,
   isPrioritized,
+  isLevel5,
   isSwept,
   wakeAt,
   returned,
@@ -72,6 +73,7 @@ async function record({
   const input = {
     ...anInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 }),
     ...(isPrioritized && { isPrioritized }),
+    ...(isLevel5 && { isLevel5 }),
   };
   const refundId = input.id.replace('ORD', 'REF');
   const refund = {

@@ -18,6 +18,8 @@ export interface Recording extends Scenario {
   readonly shopSteps?: Pick<Order, 'checks' | 'customSteps'>;
   /** As every order and refund from level 4. */
   readonly isPrioritized?: true;
+  /** As every order from level 5. */
+  readonly isLevel5?: true;
   /** Whether the workers check its waits, so that the workflow hardly polls. */
   readonly isSwept?: true;
   /** Sends the wake signal during the second call of this operation, as that check or a notification would. */
@@ -278,6 +280,18 @@ const SHOP_STEPS = {
   'shop-repair': { ...SHOP, workflow: 'repairOrder' },
 } satisfies Record<string, Recording>;
 
+const HEAD_STARTS = Object.fromEntries(
+  (
+    [
+      'shop-local',
+      'shop-step-unavailable',
+      'shop-compensated-after-an-outage',
+      'shop-stuck-and-resolved',
+      'shop-repair',
+    ] as const
+  ).map((name) => [`level-5-${name}`, { ...SHOP_STEPS[name], isLevel5: true as const }]),
+);
+
 /** Each way that a workflow can end, by the name of its history. */
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
@@ -289,6 +303,7 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...WEBHOOKS,
   ...PRIORITIZED,
   ...SHOP_STEPS,
+  ...HEAD_STARTS,
   'stored-retry': { ...SOLD_OUT, poison: true, storedAction: 'retry' },
   'stored-resolve': { ...SOLD_OUT, poison: true, storedAction: 'resolve' },
   'stored-resolve-paid-outside': {

@@ -97,9 +97,10 @@ groups:
           runbook: docs/operations.md#servicefails
 
       - alert: ServiceUnavailable
+        # A service was down, or has not ended its wait. Only a payment expires because of the customer.
         expr: >-
           sum by (reason)
-          (increase(order_saga_orders_ended_total{reason=~"payment-unavailable|inventory-unavailable|capture-unavailable"}[10m])) > 0
+          (increase(order_saga_orders_ended_total{reason=~".+-(unavailable|expired)",reason!="payment-expired"}[10m])) > 0
         labels: { severity: warn }
         annotations:
           summary: 'Orders failed and were compensated: {{ $labels.reason }}.'

@@ -80,7 +80,7 @@ export async function reconcileOnce(
     await recoverAll(saga, toCheck);
     if (!isSaga(saga)) return;
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
-    const seconds = waitSecondsByStep(saga);
+    const seconds = { ...declaredWaitSeconds(saga), ...saga.options.waitSecondsByStep };
     const suspects = hasWaitChecks
       ? await store.suspectWaiting(untouchedSeconds, 0, MAX_SAGAS, onUnreadable, seconds)
       : [];
@@ -175,7 +175,7 @@ export async function reconcileOnce(
 }
 
 /** A row may still wait at another step, under an earlier definition. That one is always a suspect. */
-function waitSecondsByStep({ definition, options }: SagaRuntime): Record<string, number> {
+function declaredWaitSeconds({ definition, options }: SagaRuntime): Record<string, number> {
   return Object.fromEntries(
     Object.entries(definition.steps).flatMap(([name, { wait }]) =>
       wait ? [[name, waitDeadlineMs(wait, options.limits) / 1_000]] : [],

@@ -34,9 +34,10 @@ export async function workflowOptions<Input>(
   { scope, keyDigest, requestHash }: RecordRef,
   { isRepair = false, isFirstStart = false, isCancelled = false },
 ): Promise<WorkflowStart> {
-  const { taskQueue, limits, legacy, stepExecution, prioritize } = options;
+  const { taskQueue, limits, legacy, stepExecution, prioritize, waitSecondsByStep } = options;
   const isSwept = await canCheckWaits(options);
   const isPrioritized = typeof prioritize === 'function' ? await prioritize() : prioritize;
+  const isLevel5 = await options.isLevel5?.();
   const isLocal =
     stepExecution === 'local' && plan !== null && !isRepair && allowsLocalSteps(definition);
   const record = { tenant, scope, keyDigest, requestHash };
@@ -54,6 +55,8 @@ export async function workflowOptions<Input>(
     ...(isLocal && { stepExecution }),
     ...(isSwept && { isSwept }),
     ...(isPrioritized && { isPrioritized }),
+    ...(isLevel5 && { isLevel5 }),
+    ...(isLevel5 && waitSecondsByStep && { waitSecondsByStep }),
     ...(createdAt && { requestedAt: new Date(createdAt).toISOString() }),
   };
   const names = definition.searchAttributes;

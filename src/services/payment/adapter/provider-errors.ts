@@ -1,4 +1,5 @@
 import { Problem } from '../../../platform/http/problem.js';
+import type { ProblemOptions } from '../../../platform/http/problem.js';
 import { providerUnavailable } from '../problems.js';
 import { AccountFault, KeySpent, Rejected } from './provider.js';
 
@@ -15,12 +16,24 @@ export class InvalidRequest extends Rejected {
 /** One payment cannot be read, although the provider is up. A repeat gets the same result. */
 export class Unreadable extends Error {
   readonly code: 'payment_unknown' | 'payment_unreadable';
+  /** What the provider has taken, if that is what differs from the record. */
+  readonly charged: Charged | undefined;
 
-  constructor(code: Unreadable['code'], message: string) {
+  constructor(code: Unreadable['code'], message: string, charged?: Charged) {
     super(message);
     this.code = code;
+    this.charged = charged;
   }
 }
+
+interface Charged {
+  readonly amountCharged: number;
+  readonly currency: string;
+}
+
+/** The fields that tell a caller that a repeat will not help. */
+const lastingCause = (cause: unknown): Pick<ProblemOptions, 'fields'> =>
+  cause instanceof Unreadable ? { fields: { failureCode: cause.code, ...cause.charged } } : {};
 
 /** Adds the cause to the 503 of a read. It stays a 503, because a 404 would say that nothing was charged. */
 export function explainRead(error: unknown): never {
@@ -29,13 +42,13 @@ export function explainRead(error: unknown): never {
   throw providerUnavailable({
     cause,
     detail: cause.message,
-    ...(cause instanceof Unreadable && { fields: { failureCode: cause.code } }),
+    ...lastingCause(cause),
   });
 }
 
 /** Turns a failed provider call into a 503. */
 export function unknownOutcome(cause: unknown): never {
-  throw cause instanceof Problem ? cause : providerUnavailable({ cause });
+  throw cause instanceof Problem ? cause : providerUnavailable({ cause, ...lastingCause(cause) });
 }
 
 /** Whether the provider may have stored this error under the call's idempotency key. */

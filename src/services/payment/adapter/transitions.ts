@@ -45,7 +45,9 @@ export function requireMatch(row: PaymentRow, payment: ProviderPayment): void {
   if (id === (row.paymentId ?? id) && amount === row.amount && currency === row.currency) return;
   const expected = `${row.paymentId ?? 'a payment'} of ${row.amount} ${row.currency ?? ''}`;
   const message = `Expected ${expected}, but the provider has ${id} of ${amount} ${currency}.`;
-  unknownOutcome(new Unreadable('payment_unreadable', message));
+  const isPartial = payment.status === 'paid' && id === row.paymentId;
+  const charged = isPartial ? { amountCharged: amount, currency } : undefined;
+  unknownOutcome(new Unreadable('payment_unreadable', message, charged));
 }
 
 export async function retrieve(context: Context, row: CreatedRow): Promise<Observed> {

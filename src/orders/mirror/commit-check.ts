@@ -1,0 +1,86 @@
+/** Reads a slow order's payment before its commit, because the notification of a refund or a dispute can be lost. */
+import type { FastifyBaseLogger } from 'fastify';
+import { paymentStepOf } from '../../domain/money-facts.js';
+import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
+import type { Service } from '../../platform/config.js';
+import { readCharge } from '../../platform/downstream/charges.js';
+import type { StepRecord } from '../../saga/model/index.js';
+import { keyOf } from '../../workflows/order-saga.js';
+import type { OrderRow } from '../store/order-rows.js';
+import type { MirrorState } from '../store/payments.js';
+import type { PaymentMirror } from './payment-mirror.js';
+
+/** Nobody refunds or disputes a payment this soon, so a quick order needs no read. */
+const QUICK_MS = 5_000;
+
+export interface Commit {
+  readonly id: string;
+  readonly steps: readonly StepRecord[];
+  /** False if an earlier run may have made the payment, at any time. */
+  readonly isFirstRun: boolean;
+  /** False once a failed read must no longer postpone the commit. */
+  readonly mayRetry: boolean;
+}
+
+/** Requests the order's cancel if its money is gone. @throws Error if the payment cannot be read, and `mayRetry`. */
+export type CommitCheck = (commit: Commit) => Promise<void>;
+
+export function createCommitCheck(
+  payment: Service,
+  mirror: PaymentMirror,
+  logger: FastifyBaseLogger,
+): CommitCheck {
+  return async (commit) => {
+    const { id: orderId, mayRetry } = commit;
+    const step = paymentStepOf(commit);
+    if (isRecent(commit, [step?.startedAt])) return;
+    const stored = await mirror.store.read(orderId);
+    if (stored?.order.decision || stored?.order.cancelRequestedAt) return;
+    if (stored === undefined) {
+      if (mayRetry) throw new Error('Postgres does not have the order');
+      return;
+    }
+    const needsRead = !isRecent(commit, timesOfPayment(step, stored.order));
+    const order = needsRead
+      ? await read(stored).catch((err: unknown) => {
+          if (mayRetry) throw err;
+          logger.warn({ err, orderId }, 'could not read a payment; committing by its last state');
+          return stored.order;
+        })
+      : stored.order;
+    // After a restore of both Postgres and Temporal, a compensation may have returned the money too.
+    const cause = order.payment && whyMoneyIsGone(order.payment.view, (one) => !one.refundKey);
+    await mirror.cancelFor(order, cause ?? undefined);
+  };
+
+  async function read(stored: MirrorState): Promise<OrderRow> {
+    const { order } = stored;
+    const charge = await readCharge(
+      { ...payment, tenant: order.tenant },
+      keyOf(order.id, 'payment'),
+    );
+    const view = charge?.view();
+    // A stored view would be read again after the commit.
+    if (view === undefined || (order.payment === null && isUntouched(view))) return order;
+    return mirror.add(stored, view);
+  }
+}
+
+/**
+ * The payment was made no earlier than the first of these. A step's start includes its time in the task queue, so the
+ * end counts if it had only one call. The worker's note has that end too, which the workflow may have seen much later.
+ */
+function timesOfPayment(
+  step: StepRecord | undefined,
+  { stepNotes }: OrderRow,
+): readonly (string | undefined)[] {
+  if (step?.attempts !== 1 || step.waitingSince !== undefined) return [step?.startedAt];
+  return [step.endedAt, stepNotes?.['payment']?.endedAt ?? step.endedAt];
+}
+
+/** The steps' own times make up for a worker whose clock is behind. */
+function isRecent({ steps, isFirstRun }: Commit, times: readonly (string | undefined)[]): boolean {
+  const ends = steps.flatMap(({ endedAt }) => (endedAt ? Date.parse(endedAt) : []));
+  const nowMs = Math.max(Date.now(), ...ends);
+  return isFirstRun && times.every((at) => at !== undefined && nowMs - Date.parse(at) < QUICK_MS);
+}

@@ -1,0 +1,38 @@
+/** Sends wake signals, but not so many that they fill a history. Each one leads to a call, and adds about 11 events. */
+import type { Client } from '@temporalio/client';
+import { WAKE_SIGNAL } from '../../common/index.js';
+import { digestOf } from '../start/key.js';
+
+/** Every wake gets through while the history is shorter. */
+const SHORT_HISTORY_EVENTS = 500;
+
+/** After that, one gets through per period. */
+const FIRST_PERIOD_MS = 10_000;
+
+/** Each period is this much longer than the one before, so 14 days have about 400. Polls grow by a twentieth. */
+const PERIOD_GROWTH = 1 / 50;
+
+/** The number of the period that a workflow of this age is in. */
+export const wakePeriodAt = (ageMs: number): number =>
+  Math.floor(Math.log1p((Math.max(0, ageMs) * PERIOD_GROWTH) / FIRST_PERIOD_MS) / PERIOD_GROWTH);
+
+/**
+ * Temporal ignores a signal whose request ID the run has seen, so the limit holds for all processes together.
+ *
+ * @param step the one that waits. Its first wake always gets through.
+ * @throws WorkflowNotFoundError if Temporal does not have the workflow.
+ */
+export async function sendWake(client: Client, workflowId: string, step: string): Promise<void> {
+  const handle = client.workflow.getHandle(workflowId);
+  const { historyLength, startTime, status } = await handle.describe();
+  if (status.name !== 'RUNNING' && status.name !== 'PAUSED') return;
+  if (historyLength < SHORT_HISTORY_EVENTS) return handle.signal(WAKE_SIGNAL);
+  const { namespace, identity } = client.options;
+  await client.workflowService.signalWorkflowExecution({
+    namespace,
+    identity,
+    workflowExecution: { workflowId },
+    signalName: WAKE_SIGNAL,
+    requestId: `wake/${digestOf(step)}/${wakePeriodAt(Date.now() - startTime.getTime())}`,
+  });
+}

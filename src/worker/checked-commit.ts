@@ -1,0 +1,32 @@
+import { activityInfo, ApplicationFailure } from '@temporalio/activity';
+import { FAILURES } from '../domain/failures.js';
+import type { CommitCheck } from '../orders/mirror/commit-check.js';
+import type { SagaPluginOptions } from '../saga/worker/index.js';
+import { reasonOf } from '../util/reason-of.js';
+import { orderSaga } from '../workflows/order-saga.js';
+
+const FIRST_DELAY_MS = 500;
+
+/** Temporal retries a commit for ever. A check that fails postpones it for one step deadline. */
+export function beforeCommitOf(
+  check: CommitCheck | undefined,
+): NonNullable<SagaPluginOptions['beforeCommit']> {
+  return async ({ saga, id, steps, start }, isFirstRun) => {
+    if (check === undefined || saga !== orderSaga.workflow) return;
+    const { attempt, isLocal, scheduledTimestampMs, currentAttemptScheduledTimestampMs } =
+      activityInfo();
+    const { stepDeadlineMs } = start.limits;
+    // By Temporal's clock. A first attempt is always retried, however long it has waited for a worker.
+    const mayRetry =
+      isLocal || currentAttemptScheduledTimestampMs - scheduledTimestampMs < stepDeadlineMs;
+    await check({ id, steps, isFirstRun, mayRetry }).catch((error: unknown) => {
+      throw ApplicationFailure.create({
+        type: FAILURES.stepUnknown,
+        message: `The payment cannot be read before the commit: ${reasonOf(error)}`,
+        nextRetryDelay: Math.ceil(
+          Math.min(FIRST_DELAY_MS * 2 ** (attempt - 1), stepDeadlineMs / 10),
+        ),
+      });
+    });
+  };
+}

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
+import { alertRules } from '../support/alerts.js';
+
+/** The customer, the bank or the shop has decided these. A new reason needs an alert, or a place here. */
+const DECISIONS = [
+  'capture-declined',
+  'order-cancelled',
+  'order-rejected',
+  'out-of-stock',
+  'payment-declined',
+  'payment-expired',
+  // Its order has raised OrderNeedsPerson.
+  'resolved-by-operator',
+];
+
+describe('the alert ServiceUnavailable', () => {
+  it('covers every reason for which a service costs an order, and no other', async () => {
+    const { expr } = (await alertRules()).find(({ alert }) => alert === 'ServiceUnavailable')!;
+    const matchers = [...expr.matchAll(/reason(=~|!=|!~|=)"([^"]*)"/g)];
+    const isCovered = (reason: string) =>
+      matchers.every(
+        ([, operator, value]) =>
+          new RegExp(`^(?:${value!})$`).test(reason) !== operator!.startsWith('!'),
+      );
+
+    const uncovered = Object.keys(OUTCOME_PROBLEMS).filter((reason) => !isCovered(reason));
+
+    assert.deepEqual(uncovered.sort(), DECISIONS);
+  });
+});
