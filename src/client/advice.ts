@@ -76,17 +76,22 @@ export function compensationAdvice(
     : adviceFor(step, 'compensationState');
 }
 
+const OWED_AGAIN =
+  'The customer did not get this money, and it is owed again. Start a new refund, or resolve this one as paid outside the provider.';
+
+const OWED_UNLESS_PAID =
+  'The refund has failed at the provider. Ask the operator of the resolve whether they have paid. If so, resolve it as paid outside once more. If not, the money is owed again.';
+
 /** As `adviceFor`, for a step of a refund. The provider may have a refund that makes a payment by hand a second one. */
 export function refundAdvice(
   step: StepRecord,
   { status, warning, providerRefundId, failureCode }: RefundAtProvider,
 ): string | undefined {
   if (step.name !== 'refund') return adviceFor(step, 'state');
-  if (step.state === 'resolved' && status === 'failed')
-    return (
-      warning ??
-      'The customer did not get this money, and it is owed again. Start a new refund, or resolve this one as paid outside the provider.'
-    );
+  if (step.state === 'resolved' && status === 'failed') {
+    const mayBePaid = step.interventions?.some((one) => 'paidOutside' in one);
+    return warning ?? (mayBePaid ? OWED_UNLESS_PAID : OWED_AGAIN);
+  }
   const isMade = step.state === 'resolved' && providerRefundId !== undefined && !failureCode;
   return (
     warning ??

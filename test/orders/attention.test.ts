@@ -20,12 +20,18 @@ const WITH_SHOP_STEPS = {
   plan: ['check#fraud', 'payment', 'inventory', 'custom#review', 'custom#label'],
 };
 const IN_REVIEW = { steps: [{ ...WAITING.steps[0], name: 'custom#review' }] };
+const FOUR_DAYS = {
+  waitingSince: '2026-01-01T00:00:00.000Z',
+  expiresAt: '2026-01-05T00:00:00.000Z',
+};
 const OPEN_REFUND = { status: 'processing', decision: null, plan: ['refund'] };
 const STUCK_REFUND = { ...OPEN_REFUND, status: 'needs_attention' };
 const RESTOCK = { plan: ['refund', 'restock'] };
 
 /** In seconds, with the default limits. A call gets its deadline and one more attempt. */
-const [STEP, PERSISTENT_CALL, WAIT, REFUND_WAIT, MARGIN] = [311.5, 911.5, 1_800, 3 * 86_400, 15];
+const [CALL, PERSISTENT_CALL, WAIT, REFUND_WAIT, MARGIN] = [311.5, 911.5, 1_800, 3 * 86_400, 15];
+/** A step's deadline may start over. The commit's read of the payment has one. */
+const [STEP, COMMIT] = [2 * CALL, CALL];
 
 const ago = (seconds: number): Date => new Date(Date.now() - seconds * 1_000);
 
@@ -67,11 +73,16 @@ describe('what needs an operator', () => {
   after(() => database.drop());
 
   for (const [what, table, columns, seconds] of [
-    ['a processing order', 'orders', PROCESSING, 2 * STEP],
-    ['an order with a capture', 'orders', { ...PROCESSING, plan: ['a', 'b', 'c'] }, 3 * STEP],
-    ['an order of the first release', 'orders', { ...PROCESSING, plan: null }, 2 * STEP],
+    ['a processing order', 'orders', PROCESSING, 2 * STEP + COMMIT],
+    [
+      'an order with a capture',
+      'orders',
+      { ...PROCESSING, plan: ['a', 'b', 'c'] },
+      3 * STEP + COMMIT,
+    ],
+    ['an order of the first release', 'orders', { ...PROCESSING, plan: null }, 2 * STEP + COMMIT],
     ['a waiting order', 'orders', { ...PROCESSING, ...WAITING }, WAIT + 2 * STEP],
-    ['an order that has waited', 'orders', { ...PROCESSING, ...WAITED }, 2 * STEP],
+    ['an order that has waited', 'orders', { ...PROCESSING, ...WAITED }, 2 * STEP + COMMIT],
     ['a compensating order', 'orders', COMPENSATING, 2 * PERSISTENT_CALL],
     [
       'an order with a review whose payment waits',
@@ -84,6 +95,12 @@ describe('what needs an operator', () => {
       'orders',
       { ...PROCESSING, ...WITH_SHOP_STEPS, ...IN_REVIEW },
       86_400 + 2 * STEP,
+    ],
+    [
+      'an order with a wait of its own',
+      'orders',
+      { ...PROCESSING, ...WITH_SHOP_STEPS, steps: [{ ...IN_REVIEW.steps[0], ...FOUR_DAYS }] },
+      4 * 86_400 + 2 * STEP,
     ],
     [
       'a compensating order with a check and two steps',
@@ -122,7 +139,7 @@ describe('what needs an operator', () => {
   }
 
   it('takes the deadlines from the configuration, up to its largest values', async () => {
-    const orderId = await order({ ...PROCESSING, updated_at: ago(60) });
+    const orderId = await order({ ...PROCESSING, updated_at: ago(90) });
     await refund(orderId, { ...OPEN_REFUND, ...RESTOCK });
     const attentionWith = async (limits: object) =>
       (await createOrderReader(database.pool, { ...LIMITS, ...limits }).read('demo', orderId))

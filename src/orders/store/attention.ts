@@ -42,10 +42,10 @@ export function orderWaitMs(row: string, limits: Limits): string {
   );
   const field = (name: string): string =>
     `(jsonb_path_query_first(${row}.steps, ${WAITING_STEP}) ->> '${name}')`;
-  return `coalesce(
-    extract(epoch from ${field('expiresAt')}::timestamptz - ${field('waitingSince')}::timestamptz)::float8 * 1000,
-    (${asJson(Object.fromEntries(byStep))} ->> ${declaredName(field('name'))})::float8,
-    ${waitDeadlineMs(undefined, limits)})`;
+  return `case when ${field('expiresAt')} is not null
+    then extract(epoch from ${field('expiresAt')}::timestamptz - ${field('waitingSince')}::timestamptz)::float8 * 1000
+    else coalesce((${asJson(Object.fromEntries(byStep))} ->> ${declaredName(field('name'))})::float8,
+      ${waitDeadlineMs(undefined, limits)}) end`;
 }
 
 /** The order's own value, or null, for the alias `o`. @param at the SQL of the time at which it is judged. */

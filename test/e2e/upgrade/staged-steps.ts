@@ -21,13 +21,15 @@ export interface StepScenario {
   /** Whether the step `custom#points` is in the state in which the upgrade finds it. */
   readonly isStaged: (step: StepDocument) => boolean;
   readonly afterUpgrade: Behaviors;
+  /** What happens after the upgrade, before the services change. */
+  readonly meanwhile?: (system: System, orderId: string) => Promise<unknown>;
   /** The path below the order to which an operator then posts. */
   readonly action: 'wake' | 'cancel' | 'undo/retry' | 'undo/resolve';
   readonly end: {
     readonly httpStatus: number;
     readonly ledgers: readonly string[];
-    /** The entries of the points service. */
-    readonly points: readonly string[];
+    /** The entries of the points service, unless a race decides them. */
+    readonly points?: readonly string[];
   };
   /** The units that the order holds at the end. */
   readonly units: number;
@@ -60,6 +62,21 @@ const SCENARIOS: readonly StepScenario[] = [
     action: 'wake',
     end: { httpStatus: 201, ledgers: ['charge', 'reserve'], points: ['done'] },
     units: 1,
+  },
+  {
+    name: 'in review, and is then approved although its money is gone',
+    ...IN_REVIEW,
+    meanwhile: async (system, orderId) => {
+      const { steps } = (await system.get(`/orders/${orderId}`)).json as { steps: StepDocument[] };
+      const { waitingSince = '', expiresAt = '' } = steps.find(({ name }) => name === STEP)!;
+      assert.equal(Date.parse(expiresAt) - Date.parse(waitingSince), 86_400_000);
+      const body = JSON.stringify({ notify: false });
+      await system.payment.json(`/demo/orders/${orderId}/refunds`, { method: 'POST', body });
+    },
+    afterUpgrade: {},
+    action: 'wake',
+    end: { httpStatus: 422, ledgers: ['charge', 'refund', 'reserve', 'release'] },
+    units: 0,
   },
   {
     name: 'in review, and is then rejected',
@@ -125,6 +142,7 @@ export async function startShop(release: Release) {
     const { orderId, sagaId } = order;
     assert.ok(await isStaged(system, orderId, scenario), 'the upgrade has not moved the order');
 
+    await scenario.meanwhile?.(system, orderId);
     behaviors.set(name, afterUpgrade);
     const body = action.startsWith('undo/') ? { step: STEP, why: 'after the upgrade' } : {};
     const acted = await system.send(`/orders/${orderId}/${action}`, { token: 'ops-token', body });
@@ -139,7 +157,7 @@ export async function startShop(release: Release) {
       {
         httpStatus: (await resend(system, order, 'wait=60')).status,
         ledgers: await ledgersOf(system, orderId),
-        points: points.map(({ kind }) => kind),
+        ...(end.points && { points: points.map(({ kind }) => kind) }),
       },
       end,
     );
