@@ -2,7 +2,8 @@
 import { log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
-import { chargedText } from '../domain/partial-capture.js';
+import { formatMoney } from '../domain/money.js';
+import { partialCaptureIn } from '../domain/partial-capture.js';
 import type { Service } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
 import { flawOfValue } from '../platform/downstream/details.js';
@@ -146,8 +147,10 @@ function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: Ste
   const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
   const why =
     response.status < 300 ? ' with a body that does not confirm the call' : causeOf(response);
+  const capture = partialCaptureIn(response.body);
   return ApplicationFailure.create({
     type: FAILURES.stepUnknown,
+    ...(capture && response.status === 503 && { details: [capture] }),
     message: `${describe(call, response)}${why}`,
     ...(nextRetryDelay !== undefined && { nextRetryDelay }),
   });
@@ -157,8 +160,9 @@ function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: Ste
 function causeOf({ body = {} }: ServiceResponse): string {
   const { failureCode } = factsOf(body);
   if (failureCode === undefined) return '';
-  const charged = chargedText(body['amountCharged'], body['currency']);
-  return ` (${failureCode}${charged === undefined ? '' : `: ${charged}`})`;
+  const capture = partialCaptureIn(body);
+  if (capture === undefined) return ` (${failureCode})`;
+  return ` (${failureCode}: the provider has charged ${formatMoney(capture.amountCharged, capture.currency)})`;
 }
 
 function unexpected(type: string, call: KeyedPost, response: ServiceResponse): Error {

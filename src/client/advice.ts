@@ -5,7 +5,7 @@ import { rulesOutRefunds } from '../domain/dispute.js';
 import { isKnownCharged } from '../domain/money-statement.js';
 import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
-import { partialCaptureAdvice, partlyCharged } from '../domain/partial-capture.js';
+import { partialCaptureAdvice } from '../domain/partial-capture.js';
 import type { StateField, StepRecord } from '../saga/model/index.js';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
@@ -56,14 +56,12 @@ export const hasResolve = ({ interventions = [] }: StepRecord): boolean =>
 export function compensationAdvice(
   step: StepRecord,
   steps: readonly StepRecord[],
-  money: Pick<
-    OrderMoney,
-    'amountRefunded' | 'amountPending' | 'amountKept' | 'amountSettled' | 'dispute'
-  > = {},
+  money: Partial<Omit<OrderMoney, 'steps'>> = {},
 ): string | undefined {
-  const charged = step.name === 'payment' ? partlyCharged(steps) : undefined;
-  if (charged !== undefined && ['stuck', 'resolved'].includes(step.compensationState))
-    return partialCaptureAdvice(charged, step.compensationState === 'resolved');
+  const { amountCaptured: amountCharged, currency } = money;
+  const needsOperator = ['stuck', 'resolved'].includes(step.compensationState);
+  if (step.name === 'payment' && needsOperator && amountCharged && currency)
+    return partialCaptureAdvice({ amountCharged, currency }, step.compensationState === 'resolved');
   if (step.name === 'payment' && step.compensationState === 'resolved') {
     if (money.amountKept) return undefined;
     if (money.amountSettled)

@@ -4,14 +4,12 @@ import { rulesOutRefunds } from './dispute.js';
 import { totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
-import { partlyCharged } from './partial-capture.js';
-import type { StepErrors } from './partial-capture.js';
 import type { OrderDispute } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
 
-interface Step extends Call, StepErrors, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
+interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
   /** `refunded` or `voided`. Orders of the first build of 0.1.0 do not have it. */
   readonly compensationOutcome?: string | undefined;
 }
@@ -24,6 +22,7 @@ export interface OrderMoney {
   readonly amountPending?: number;
   readonly amountKept?: number;
   readonly amountSettled?: number;
+  readonly amountCaptured?: number | undefined;
   readonly dispute?: OrderDispute | null;
   readonly currency: string;
   readonly steps: readonly Step[];
@@ -75,12 +74,13 @@ export function paymentWarning(
 }
 
 /** Undefined unless staff have captured a part of the hold. No later change at the provider reaches such an order. */
-function partialStatement({ steps, amount, currency }: OrderMoney): string | undefined {
-  const charged = partlyCharged(steps);
+function partialStatement(order: OrderMoney): string | undefined {
+  const { steps, amount, amountCaptured, currency } = order;
   const state = steps.find(({ name }) => name === 'payment')?.compensationState;
-  if (charged === undefined || state === 'done') return undefined;
-  const refund = state === 'resolved' ? `resolved by an operator, ${UNKNOWN}` : 'needs an operator';
-  return `Charged ${charged} of ${formatMoney(amount, currency)} at the provider, refund ${refund}`;
+  if (amountCaptured === undefined || state === 'done') return undefined;
+  const charged = `Charged ${formatMoney(amountCaptured, currency)} of ${formatMoney(amount, currency)} at the provider`;
+  if (state === 'resolved') return `${charged}, refund resolved by an operator, ${UNKNOWN}`;
+  return state === 'stuck' ? `${charged}, refund needs an operator` : charged;
 }
 
 /** For an order that is not confirmed. Undefined unless the provider's state differs from what the steps say. */
@@ -190,8 +190,7 @@ export function compensationOutcomeOf({ details }: StepRecord): string | undefin
 }
 
 /** Whether the payment is a hold that no capture can have turned into a charge. */
-export const isOnlyHeld = (steps: readonly (Call & StepErrors)[]): boolean =>
-  partlyCharged(steps) === undefined &&
+export const isOnlyHeld = (steps: readonly Call[]): boolean =>
   steps.some(
     ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
   );

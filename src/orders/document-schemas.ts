@@ -58,7 +58,9 @@ export const StepSchema = Type.Object({
     time('When the step became pending. It is still pending if it has no `endedAt`.'),
   ),
   expiresAt: Type.Optional(
-    time('While a step of an order is pending: when the order gives up, and is compensated.'),
+    time(
+      'While a step of an order is pending: when it makes its last call. The order is compensated unless that decides.',
+    ),
   ),
   endedAt: Type.Optional(time('When the step ended.')),
   lastError: Type.Optional(
@@ -161,6 +163,9 @@ export const OrderSchema = Type.Object({
   amountKept: amountIfAny('What a cancelled order still owes its customer.'),
   amountSettled: amountIfAny(
     'What operators have resolved of the money that a cancelled order kept.',
+  ),
+  amountCaptured: amountIfAny(
+    'What staff have captured at the provider in place of the whole hold. The order cannot follow or refund it.',
   ),
   dispute: orNull(
     Type.Object({

@@ -43,6 +43,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     ...(amountPending > 0 && { amountPending }),
     ...(amountKept > 0 && { amountKept }),
     ...(amountSettled > 0 && { amountSettled }),
+    ...(row.partialCapture && { amountCaptured: row.partialCapture.amountCharged }),
     dispute,
     currency: order.currency,
     items: order.items,

@@ -19,7 +19,7 @@ export function beforeCommitOf(
     // By Temporal's clock. A first attempt is always retried, however long it has waited for a worker.
     const mayRetry =
       isLocal || currentAttemptScheduledTimestampMs - scheduledTimestampMs < stepDeadlineMs;
-    await check({ id, steps, isFirstRun, mayRetry }).catch((error: unknown) => {
+    await check({ id, steps, start, isFirstRun, mayRetry }).catch((error: unknown) => {
       throw ApplicationFailure.create({
         type: FAILURES.stepUnknown,
         message: `The payment cannot be read before the commit: ${reasonOf(error)}`,

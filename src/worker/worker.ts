@@ -29,6 +29,7 @@ import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
+import { withPartialCaptures } from './partial-captures.js';
 import { startStepMetrics } from './step-metrics.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
@@ -131,7 +132,13 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       ...workerOptions(config, logger, {
         orders,
         refunds,
-        activities: { ...withGuardedRefund(activities, payments.guard), ...webhooks.activities },
+        activities: {
+          ...withGuardedRefund(
+            withPartialCaptures(activities, payments.mirror.store),
+            payments.guard,
+          ),
+          ...webhooks.activities,
+        },
         checkCommit: payments.checkCommit,
       }),
       connection,

@@ -4,11 +4,13 @@ import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
 import { startShopServices } from '../../hammer/shop-services.js';
 import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-services.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
+import { freeEventsAt } from '../../src/saga/client/temporal/wakes.js';
 import { command } from '../cli/command.js';
 import { ended } from '../support/money.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
+import { isUp } from '../support/wire.js';
 
 const SECRET = 'whsec_test';
 const ORDER = {
@@ -181,6 +183,21 @@ describe('an order that waits', () => {
       await assertCancelledFor('payment-refunded');
     });
 
+    it('is not confirmed if a crash has lost the record of its local steps', async () => {
+      behaviors = { points: 'is late' };
+      await place({ api: otherApi });
+      await until(() => reviews() > 0);
+
+      await stack.whileDown('worker', () => {
+        behaviors = {};
+        stripe.account.capture(intent());
+        return Promise.resolve(refundInDashboard(3_000));
+      });
+
+      await until(() => isUp(`http://127.0.0.1:${stack.env['PORT']!}/readyz`));
+      await assertCancelledFor('payment-refunded');
+    });
+
     it('is not confirmed after a dispute, whose compensation needs an operator', async () => {
       await placeInLongReview();
       stripe.account.dispute(intent());
@@ -232,13 +249,24 @@ describe('an order that waits', () => {
     assert.ok(Date.parse(updatedAt) - Date.parse(endedAt!) >= 10_000);
   });
 
-  it('has the wait that it began with, whichever API shows it', async () => {
+  it('has the wait that it began with, whichever process shows or restarts it', async () => {
     const secondsOf = async (name: string) => {
       const { waitingSince = '', expiresAt = '' } = await stepOf(name);
       return (Date.parse(expiresAt) - Date.parse(waitingSince)) / 1_000;
     };
 
     await placeInReview({ api: otherApi });
+    assert.equal(await secondsOf('custom#points'), 600);
+    const { sagaId: workflowId } = await read();
+    const { waitingSince } = await stepOf('custom#points');
+    await stack.temporal.workflowService.deleteWorkflowExecution({
+      namespace: stack.temporal.options.namespace,
+      workflowExecution: { workflowId },
+    });
+    await until(async () => {
+      await wake();
+      return (await stepOf('custom#points')).waitingSince !== waitingSince;
+    });
     assert.equal(await secondsOf('custom#points'), 600);
     await decide();
     await ended(stack, id);
@@ -296,7 +324,8 @@ describe('an order that waits', () => {
     await placeInReview();
     const handle = stack.temporal.workflow.getHandle((await read()).sagaId);
     const length = async () => (await handle.describe()).historyLength;
-    while ((await length()) < 500) await wake();
+    const startMs = (await handle.describe()).startTime.getTime();
+    while ((await length()) < freeEventsAt(Date.now() - startMs)) await wake();
     const [before, begunMs] = [await length(), Date.now()];
 
     for (let round = 0; round < 30; round += 1) {
@@ -330,13 +359,19 @@ describe('an order that waits', () => {
     assert.equal(await ended(stack, id), 'cancelled');
   });
 
-  it('says what a partial capture has taken, also after a resolve', async () => {
+  it('says what a partial capture has taken, also after another error and a resolve', async () => {
     await placeInReview({ api: otherApi });
     stripe.account.capture(intent()).amount_received = 2_000;
 
     await decide('rejects');
 
     await untilStuck();
+    stripe.deny('list-events', 'retrieve', 'cancel');
+    await stack.send(`/orders/${id}/undo/retry`, {
+      token: 'ops-token',
+      body: { step: 'payment', why: 'test' },
+    });
+    await until(async () => !(await stepOf('payment')).compensationLastError?.includes('$20'));
     const { out } = await cli(['status', id]);
     assert.match(out, /Charged \$20.00 of \$30.00 at the provider, refund needs an operator/);
     assert.doesNotMatch(out, /hold/i);
@@ -344,6 +379,18 @@ describe('an order that waits', () => {
     assert.match(String((await resolve()).json['warning']), /captured \$20.00/);
     await ended(stack, id);
     assert.match((await cli(['status', id])).out, /Charged \$20.00 of \$30.00.*check the provider/);
+  });
+
+  it('shows a partial capture during its review, once a read has met it', async () => {
+    await placeInReview({ api: otherApi });
+    stripe.account.capture(intent()).amount_received = 2_000;
+    notify();
+
+    refundInDashboard(500);
+
+    await until(async () => (await read()).amountCaptured === 2_000);
+    assert.match((await cli(['status', id])).out, /Charged \$20.00 of \$30.00 at the provider\n/);
+    await stack.send(`/orders/${id}/cancel`);
   });
 
   it('does not say that the provider holds nothing if its hold cannot be read', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { wakePeriodAt } from '../../src/saga/client/temporal/wakes.js';
+import { freeEventsAt, wakePeriodAt } from '../../src/saga/client/temporal/wakes.js';
 import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
 import { anInput, anOrder } from '../support/orders.js';
@@ -53,6 +53,7 @@ describe('an order with a step of the shop, under time skipping,', () => {
     assert.equal(Date.parse(expiresAt!) - Date.parse(waitingSince!), seconds * 1_000);
     assert.equal(Math.round((Date.parse(endedAt!) - Date.parse(expiresAt!)) / 3_600_000), 0);
     const events = (await eventsOf(handle)).length;
+    assert.ok(events + 400 < freeEventsAt(seconds * 1_000), `its polls leave no room: ${events}`);
     const withWakes = events * (1 + wakePeriodAt(seconds * 1_000) / countOf(seen, 'custom'));
     assert.ok(withWakes < 51_200 / 5, `${withWakes} events`);
   });

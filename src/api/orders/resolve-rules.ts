@@ -3,13 +3,12 @@ import { rulesOutRefunds } from '../../domain/dispute.js';
 import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
 import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
-import { partialCaptureAdvice, partlyCharged } from '../../domain/partial-capture.js';
+import { partialCaptureAdvice } from '../../domain/partial-capture.js';
 import { heldAt } from '../../domain/resolve-covers.js';
 import { isPaidOutside } from '../../domain/resolve-terms.js';
 import type { ResolveTerms } from '../../domain/resolve-terms.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
-import { notedStepsOf } from '../../orders/steps.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
@@ -58,8 +57,7 @@ export const isAsStored = (stored: Intervention | undefined, paidOutside: boolea
 
 /** Why the money of a stuck compensation cannot be paid outside the provider, if it cannot. */
 export function whyNotCompensation({ order, isStale }: PaymentRead): string | undefined {
-  const charged = partlyCharged(notedStepsOf(order));
-  if (charged !== undefined) return partialCaptureAdvice(charged, false);
+  if (order.partialCapture) return partialCaptureAdvice(order.partialCapture, false);
   const view = order.payment?.view ?? null;
   const isHeld =
     heldAt(order, { view, paidOutside: true }) > 0 &&

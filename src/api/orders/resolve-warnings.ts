@@ -3,11 +3,10 @@ import { isLive, dashboardRefundsLike } from '../../domain/money-facts.js';
 import type { OwnRefund } from '../../domain/money-facts.js';
 import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
-import { partialCaptureAdvice, partlyCharged } from '../../domain/partial-capture.js';
+import { partialCaptureAdvice } from '../../domain/partial-capture.js';
 import { coversOf, heldAt } from '../../domain/resolve-covers.js';
 import type { Covers } from '../../domain/resolve-covers.js';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
-import { notedStepsOf } from '../../orders/steps.js';
 import { withoutRefund } from '../../orders/store/order-rows.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { toOwnRefund } from '../../orders/store/refund-rows.js';
@@ -33,8 +32,7 @@ export function warningField(
 /** What an operator must know before they return a compensation's money by other means, if anything. */
 export function compensationWarning(order: OrderRow): string | undefined {
   const { payment, input, status, steps, money } = order;
-  const charged = partlyCharged(notedStepsOf(order));
-  if (charged !== undefined) return partialCaptureAdvice(charged, true);
+  if (order.partialCapture) return partialCaptureAdvice(order.partialCapture, true);
   if (payment === null) return undefined;
   const { view } = payment;
   const held = status === 'cancelled' ? money.amountKept : heldAt(order, { view });

@@ -73,7 +73,14 @@ export async function explain(
 }
 
 /** A row under the field names that `--json` has had since 0.1.0. */
-function rowJson({ input: order, compensatedBy: undoneBy, money, ...rest }: OrderRow): object {
+// eslint-disable-next-line @typescript-eslint/no-unused-vars -- `waitMs` is not stored
+function rowJson({
+  input: order,
+  compensatedBy: undoneBy,
+  money,
+  waitMs,
+  ...rest
+}: OrderRow): object {
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = money;
   return {
     order,

@@ -51,7 +51,9 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
       ]),
     ),
     ...indented(
-      order.payment ? [moneyStatement(document, listed), ...moneyAdvice(document)].map(plain) : [],
+      (order.payment ?? order.partialCapture)
+        ? [moneyStatement(document, listed), ...moneyAdvice(document)].map(plain)
+        : [],
     ),
     ...indented(
       others.map(
@@ -122,7 +124,12 @@ function stepLines({ order, ...services }: Evidence, name: BundledStep): readonl
   const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
   const { run, compensate } = verbsOf(steps.map(documentOfStep), name);
   const service = services[name];
-  const advice = record && compensationAdvice(record, steps, order.money);
+  const money = {
+    ...order.money,
+    amountCaptured: order.partialCapture?.amountCharged,
+    currency: order.input.currency,
+  };
+  const advice = record && compensationAdvice(record, steps, money);
   return [
     ...table([
       callRow(service, run, stateOf(record), key),

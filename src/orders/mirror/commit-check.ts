@@ -4,7 +4,7 @@ import { paymentStepOf } from '../../domain/money-facts.js';
 import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
 import type { Service } from '../../platform/config.js';
 import { readCharge } from '../../platform/downstream/charges.js';
-import type { StepRecord } from '../../saga/model/index.js';
+import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.js';
 import { keyOf } from '../../workflows/order-saga.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { MirrorState } from '../store/payments.js';
@@ -16,6 +16,12 @@ const QUICK_MS = 5_000;
 export interface Commit {
   readonly id: string;
   readonly steps: readonly StepRecord[];
+  /** Of the workflow. */
+  readonly start: {
+    readonly limits: Limits;
+    readonly stepExecution?: StepExecution;
+    readonly requestedAt?: string | undefined;
+  };
   /** False if an earlier run may have made the payment, at any time. */
   readonly isFirstRun: boolean;
   /** False once a failed read must no longer postpone the commit. */
@@ -32,15 +38,14 @@ export function createCommitCheck(
 ): CommitCheck {
   return async (commit) => {
     const { id: orderId, mayRetry } = commit;
-    const step = paymentStepOf(commit);
-    if (isRecent(commit, [step?.startedAt])) return;
+    if (isRecent(commit, [earliestPayment(commit)])) return;
     const stored = await mirror.store.read(orderId);
     if (stored?.order.decision || stored?.order.cancelRequestedAt) return;
     if (stored === undefined) {
       if (mayRetry) throw new Error('Postgres does not have the order');
       return;
     }
-    const needsRead = !isRecent(commit, timesOfPayment(step, stored.order));
+    const needsRead = !isRecent(commit, timesOfPayment(commit, stored.order));
     const order = needsRead
       ? await read(stored).catch((err: unknown) => {
           if (mayRetry) throw err;
@@ -66,16 +71,28 @@ export function createCommitCheck(
   }
 }
 
+/** A lost workflow task leaves no record of its local steps, so their own times prove nothing. */
+const earliestPayment = (commit: Commit): string | undefined =>
+  commit.start.stepExecution === 'local'
+    ? commit.start.requestedAt
+    : paymentStepOf(commit)?.startedAt;
+
 /**
  * The payment was made no earlier than the first of these. A step's start includes its time in the task queue, so the
  * end counts if it had only one call. The worker's note has that end too, which the workflow may have seen much later.
  */
-function timesOfPayment(
-  step: StepRecord | undefined,
-  { stepNotes }: OrderRow,
-): readonly (string | undefined)[] {
-  if (step?.attempts !== 1 || step.waitingSince !== undefined) return [step?.startedAt];
-  return [step.endedAt, stepNotes?.['payment']?.endedAt ?? step.endedAt];
+function timesOfPayment(commit: Commit, { stepNotes }: OrderRow): readonly (string | undefined)[] {
+  const { attempts, waitingSince, startedAt = '', endedAt = '' } = paymentStepOf(commit) ?? {};
+  const { stepExecution, limits } = commit.start;
+  // Attempts count from 1 again if the deadline starts over.
+  const isOneCall =
+    attempts === 1 &&
+    waitingSince === undefined &&
+    stepExecution !== 'local' &&
+    Date.parse(endedAt) - Date.parse(startedAt) < limits.stepDeadlineMs;
+  return isOneCall
+    ? [endedAt, stepNotes?.['payment']?.endedAt ?? endedAt]
+    : [earliestPayment(commit)];
 }
 
 /** The steps' own times make up for a worker whose clock is behind. */

@@ -1,9 +1,10 @@
 import type { FastifyBaseLogger } from 'fastify';
 import { paymentStepOf } from '../../domain/money-facts.js';
+import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { NextAction } from '../../domain/payment.js';
 import { followsOwnCall, termsOf } from '../../domain/resolve-terms.js';
 import type { Service } from '../../platform/config.js';
-import { readCharge } from '../../platform/downstream/charges.js';
+import { readCharge, ReadFailed } from '../../platform/downstream/charges.js';
 import { isSettled } from '../../saga/model/index.js';
 import type { SagaRef } from '../../saga/model/index.js';
 import { keyOf } from '../../workflows/order-saga.js';
@@ -105,7 +106,8 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     } catch (err) {
       logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
       await mirror.store.requestRead(order.id);
-      return { order, isStale: true };
+      const partialCapture = partialCaptureOf(err) ?? order.partialCapture;
+      return { order: { ...order, partialCapture }, isStale: true };
     }
   }
 
@@ -113,7 +115,11 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   async function read(order: OrderRow) {
     const before = hasChanges ? await mirror.store.read(order.id) : undefined;
     // The read also lets the service raise an alert about money on a cancelled order.
-    const charge = await chargeOf(order);
+    const charge = await chargeOf(order).catch(async (err: unknown) => {
+      const capture = partialCaptureOf(err);
+      if (capture !== undefined) await mirror.store.savePartialCapture(order.id, capture);
+      throw err;
+    });
     const view = before && charge?.view();
     return before && view
       ? { current: await mirror.add(before, view), failed: undefined }
@@ -176,6 +182,9 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     }
   }
 }
+
+const partialCaptureOf = (error: unknown): PartialCapture | undefined =>
+  error instanceof ReadFailed ? error.partialCapture : undefined;
 
 /** Without a view, a refund under our key is all that a resolve can follow. */
 function followsItsCall(refund: RefundRow): boolean {

@@ -7,6 +7,7 @@ import type { CancelCause } from '../../domain/money-gone.js';
 import { moneyOf } from '../../domain/order-money.js';
 import type { Money } from '../../domain/order-money.js';
 import type { Order, OrderItem } from '../../domain/order.js';
+import type { PartialCapture } from '../../domain/partial-capture.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
@@ -72,7 +73,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
 export const REQUEST_COLUMNS = columnsOf(ORDERS_TABLE);
 
 const ownColumns = (limits: Limits): string =>
-  `${REQUEST_COLUMNS}, o.cancelled_by, o.redacted_at, o.settled_refunds,
+  `${REQUEST_COLUMNS}, o.cancelled_by, o.redacted_at, o.settled_refunds, o.captured_minor,
     case when o.status = 'processing' then ${orderWaitMs('o', limits)} end as wait_ms`;
 
 const REFUNDS = `
@@ -99,6 +100,7 @@ export interface OrderRow extends OrderRequest {
   readonly payment: PaymentRecord | null;
   readonly settledRefunds: readonly SettledRefund[];
   readonly money: Money;
+  readonly partialCapture?: PartialCapture | undefined;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
   readonly attention: readonly Attention[];
@@ -109,8 +111,13 @@ export interface OrderRow extends OrderRequest {
 }
 
 export function toOrderRow(row: Columns): OrderRow {
+  const request = toOrderRequest(row);
+  const amountCharged = Number(row['captured_minor'] ?? 0);
   const order = {
-    ...toOrderRequest(row),
+    ...request,
+    ...(amountCharged > 0 && {
+      partialCapture: { amountCharged, currency: request.input.currency },
+    }),
     attention: row['attention'] as readonly Attention[],
     settledRefunds: (row['settled_refunds'] ?? []) as readonly SettledRefund[],
     cancelledBy: row['cancelled_by'] ?? {},

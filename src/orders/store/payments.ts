@@ -2,6 +2,7 @@
 import type pg from 'pg';
 import type { PaymentRecord } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
+import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
@@ -76,6 +77,13 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       return (await db.query(REQUEST_CANCEL, [orderId, { cause }])).rowCount === 1;
     },
 
+    async savePartialCapture(
+      orderId: string,
+      { amountCharged, currency }: PartialCapture,
+    ): Promise<void> {
+      await pool.query(SAVE_PARTIAL_CAPTURE, [orderId, amountCharged, currency]);
+    },
+
     /** Makes a worker read this payment, as if the change feed had listed it. */
     async requestRead(orderId: string): Promise<void> {
       await pool.query('insert into payment_reads (order_id) values ($1)', [orderId]);
@@ -122,6 +130,10 @@ const SAVE = `
 const REQUEST_CANCEL = `
   update orders set cancel_requested_at = now(), cancelled_by = $2
   where order_id = $1 and decision is null and cancel_requested_at is null`;
+
+const SAVE_PARTIAL_CAPTURE = `
+  update orders set captured_minor = $2
+  where order_id = $1 and currency = $3 and status <> 'confirmed' and captured_minor is distinct from $2`;
 
 const ADD_EVENT = 'select webhook_add_event($1, $2, $3, $4, null, $5)';
 

@@ -2,6 +2,8 @@
 import { Type } from 'typebox';
 import type { Static, TSchema } from 'typebox';
 import { Value } from 'typebox/value';
+import { partialCaptureIn } from '../../domain/partial-capture.js';
+import type { PartialCapture } from '../../domain/partial-capture.js';
 import {
   ChangesSchema,
   DisputeSchema,
@@ -14,7 +16,7 @@ import type { PaymentView } from '../../domain/payment-contract.js';
 import type { NextAction } from '../../domain/payment.js';
 import { callService } from './client.js';
 import { factsOf, summaryOf } from './meaning.js';
-import type { Body } from './response.js';
+import type { Body, ServiceResponse } from './response.js';
 import type { Service } from './service.js';
 
 /** A client waits for the response, and the service may ask its provider. */
@@ -46,6 +48,16 @@ const Changes = Type.Object({
   ...ChangesSchema.properties,
   changes: Type.Array(Type.Object({ orderId: Type.String() })),
 });
+
+/** The payment service has responded to a read with an error. */
+export class ReadFailed extends Error {
+  readonly partialCapture: PartialCapture | undefined;
+
+  constructor(path: string, response: ServiceResponse) {
+    super(`${path} returned ${summaryOf(response)}`);
+    this.partialCapture = partialCaptureIn(response.body);
+  }
+}
 
 export interface ChargeStatus {
   readonly isPending: boolean;
@@ -134,7 +146,7 @@ async function get(payment: Service, path: string): Promise<Body | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await callService(payment, { method: 'GET', path }, signal);
   if (response.status === 404) return undefined;
-  if (response.status !== 200) throw new Error(`${path} returned ${summaryOf(response)}`);
+  if (response.status !== 200) throw new ReadFailed(path, response);
   return response.body ?? {};
 }
 

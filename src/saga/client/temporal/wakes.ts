@@ -3,10 +3,13 @@ import type { Client } from '@temporalio/client';
 import { WAKE_SIGNAL } from '../../common/index.js';
 import { digestOf } from '../start/key.js';
 
-/** Every wake gets through while the history is shorter. */
-const SHORT_HISTORY_EVENTS = 500;
+/** Room for about 45 wakes. */
+const FREE_EVENTS = 500;
 
-/** After that, one gets through per period. */
+/** A little more than a wait's own polls add, so that they do not use up that room. */
+const FREE_EVENTS_PER_PERIOD = 5;
+
+/** In a longer history, one wake gets through per period. */
 const FIRST_PERIOD_MS = 10_000;
 
 /** Each period is this much longer than the one before, so 14 days have about 400. Polls grow by a twentieth. */
@@ -15,6 +18,10 @@ const PERIOD_GROWTH = 1 / 50;
 /** The number of the period that a workflow of this age is in. */
 export const wakePeriodAt = (ageMs: number): number =>
   Math.floor(Math.log1p((Math.max(0, ageMs) * PERIOD_GROWTH) / FIRST_PERIOD_MS) / PERIOD_GROWTH);
+
+/** Every wake gets through while the history is shorter than this. */
+export const freeEventsAt = (ageMs: number): number =>
+  FREE_EVENTS + FREE_EVENTS_PER_PERIOD * wakePeriodAt(ageMs);
 
 /**
  * Temporal ignores a signal whose request ID the run has seen, so the limit holds for all processes together.
@@ -26,13 +33,14 @@ export async function sendWake(client: Client, workflowId: string, step: string)
   const handle = client.workflow.getHandle(workflowId);
   const { historyLength, startTime, status } = await handle.describe();
   if (status.name !== 'RUNNING' && status.name !== 'PAUSED') return;
-  if (historyLength < SHORT_HISTORY_EVENTS) return handle.signal(WAKE_SIGNAL);
+  const ageMs = Date.now() - startTime.getTime();
+  if (historyLength < freeEventsAt(ageMs)) return handle.signal(WAKE_SIGNAL);
   const { namespace, identity } = client.options;
   await client.workflowService.signalWorkflowExecution({
     namespace,
     identity,
     workflowExecution: { workflowId },
     signalName: WAKE_SIGNAL,
-    requestId: `wake/${digestOf(step)}/${wakePeriodAt(Date.now() - startTime.getTime())}`,
+    requestId: `wake/${digestOf(step)}/${wakePeriodAt(ageMs)}`,
   });
 }

@@ -1,7 +1,13 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { Priority } from '@temporalio/common';
-import { allowsLocalSteps, PRIORITIES } from '../../common/index.js';
-import type { RecordRef, SagaDefinition, SagaInstance, SagaStart } from '../../common/index.js';
+import { allowsLocalSteps, partsOf, PRIORITIES } from '../../common/index.js';
+import type {
+  RecordRef,
+  SagaDefinition,
+  SagaInstance,
+  SagaStart,
+  StepRecord,
+} from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
 import { digestOf } from '../start/key.js';
 import type { WorkflowStart } from './runs.js';
@@ -19,6 +25,25 @@ const priorityOf = (tenant: string, followsEarlierWork: boolean): Priority => ({
   ...(followsEarlierWork && { priorityKey: PRIORITIES.begun }),
 });
 
+/** A saga that starts again, because Temporal has lost it, keeps the length of the waits that it has begun. */
+function storedWaits(
+  definition: SagaDefinition,
+  steps: readonly StepRecord[],
+): Record<string, number> {
+  return Object.fromEntries(
+    steps.flatMap(({ name, waitingSince, expiresAt }) =>
+      waitingSince && expiresAt
+        ? [
+            [
+              partsOf(definition, name).step,
+              (Date.parse(expiresAt) - Date.parse(waitingSince)) / 1_000,
+            ],
+          ]
+        : [],
+    ),
+  );
+}
+
 /** How to start a saga's workflow, or its repair. */
 export async function workflowOptions<Input>(
   definition: SagaDefinition<Input>,
@@ -30,11 +55,19 @@ export async function workflowOptions<Input>(
     input,
     plan,
     createdAt,
-  }: SagaInstance<Input> & { readonly createdAt?: Date },
+    steps,
+  }: SagaInstance<Input> & {
+    readonly createdAt?: Date;
+    readonly steps?: readonly StepRecord[] | null;
+  },
   { scope, keyDigest, requestHash }: RecordRef,
   { isRepair = false, isFirstStart = false, isCancelled = false },
 ): Promise<WorkflowStart> {
-  const { taskQueue, limits, legacy, stepExecution, prioritize, waitSecondsByStep } = options;
+  const { taskQueue, limits, legacy, stepExecution, prioritize } = options;
+  const waitSecondsByStep = {
+    ...options.waitSecondsByStep,
+    ...storedWaits(definition, steps ?? []),
+  };
   const isSwept = await canCheckWaits(options);
   const isPrioritized = typeof prioritize === 'function' ? await prioritize() : prioritize;
   const isLevel5 = await options.isLevel5?.();
@@ -55,8 +88,7 @@ export async function workflowOptions<Input>(
     ...(isLocal && { stepExecution }),
     ...(isSwept && { isSwept }),
     ...(isPrioritized && { isPrioritized }),
-    ...(isLevel5 && { isLevel5 }),
-    ...(isLevel5 && waitSecondsByStep && { waitSecondsByStep }),
+    ...(isLevel5 && { isLevel5, waitSecondsByStep }),
     ...(createdAt && { requestedAt: new Date(createdAt).toISOString() }),
   };
   const names = definition.searchAttributes;

@@ -1,3 +1,4 @@
+import type { PartialCapture } from '../../../domain/partial-capture.js';
 import { Problem } from '../../../platform/http/problem.js';
 import type { ProblemOptions } from '../../../platform/http/problem.js';
 import { providerUnavailable } from '../problems.js';
@@ -17,18 +18,13 @@ export class InvalidRequest extends Rejected {
 export class Unreadable extends Error {
   readonly code: 'payment_unknown' | 'payment_unreadable';
   /** What the provider has taken, if that is what differs from the record. */
-  readonly charged: Charged | undefined;
+  readonly charged: PartialCapture | undefined;
 
-  constructor(code: Unreadable['code'], message: string, charged?: Charged) {
+  constructor(code: Unreadable['code'], message: string, charged?: PartialCapture) {
     super(message);
     this.code = code;
     this.charged = charged;
   }
-}
-
-interface Charged {
-  readonly amountCharged: number;
-  readonly currency: string;
 }
 
 /** The fields that tell a caller that a repeat will not help. */
