@@ -129,6 +129,7 @@ export interface OrderDocument {
   readonly nextAction?: { readonly url?: string } | null;
   readonly returnable?: Units;
   readonly updatedAt?: string;
+  readonly cancelRequest?: object | null;
   readonly steps: readonly {
     readonly name: string;
     readonly state: string;

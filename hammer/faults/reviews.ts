@@ -13,7 +13,7 @@ import type { Behavior, ShopCall } from '../shop-services.js';
 import { tryUntil } from '../until.js';
 
 /** Of the calls of a step. */
-const SHARE_IN_REVIEW = 0.1;
+const SHARE_IN_REVIEW = 0.125;
 
 /** By then an order is no longer quick, so it must read its payment before its commit. */
 const SLOW_AFTER_MS = 6_000;
@@ -40,7 +40,7 @@ export function createReviews(seed: string, otherwise: (call: ShopCall) => Behav
   const open = new Map<string, { behavior: Behavior; calls: number }>();
   const disputed = new Set<string>();
   const running: Promise<void>[] = [];
-  let events = 0;
+  const turns = { charged: 0, held: 0 };
   let stage: Stage | undefined;
 
   return {
@@ -83,11 +83,12 @@ export function createReviews(seed: string, otherwise: (call: ShopCall) => Behav
     if (order?.status !== 'processing' || !isWaiting || tenant === undefined)
       return void open.delete(key);
 
-    // In turn, so that a short run has each.
-    const event = REVIEW_EVENTS[events++ % REVIEW_EVENTS.length] ?? 'cancel';
+    const event = nextEvent(order);
     let [isCertain, isShown] = [true, false];
-    if (event === 'cancel') await clients.cancel(tenant, orderId);
-    else if (event === '404') {
+    if (event === 'cancel') {
+      await clients.cancel(tenant, orderId);
+      isCertain = Boolean((await readOrder(product, orderId))?.cancelRequest);
+    } else if (event === '404') {
       Object.assign(state, { behavior: 'is not found', calls: 0 });
       await wake(product, orderId);
       isCertain = await tryUntil(() => state.calls > 0, PATIENCE_MS);
@@ -103,7 +104,14 @@ export function createReviews(seed: string, otherwise: (call: ShopCall) => Behav
     await wake(product, orderId);
   }
 
-  /** @returns whether it has certainly happened. A hold has no money to change. */
+  /** In turn, so that a short run has each. A hold has no money to change. */
+  function nextEvent({ steps }: OrderDocument): ReviewEvent {
+    const kind = steps.some(({ name }) => name === 'capture') ? 'held' : 'charged';
+    const events = kind === 'held' ? (['cancel', '404'] as const) : REVIEW_EVENTS;
+    return events[turns[kind]++ % events.length] ?? 'cancel';
+  }
+
+  /** @returns whether it has certainly happened. */
   async function changeMoney(
     { stripe, payment }: Product,
     { orderId, amount }: OrderDocument,
