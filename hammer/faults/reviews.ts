@@ -84,7 +84,8 @@ export function createReviews(seed: string, otherwise: (call: ShopCall) => Behav
       return void open.delete(key);
 
     const event = nextEvent(order);
-    let [isCertain, isShown] = [true, false];
+    let isCertain: boolean;
+    let isShown = false;
     if (event === 'cancel') {
       await clients.cancel(tenant, orderId);
       isCertain = Boolean((await readOrder(product, orderId))?.cancelRequest);

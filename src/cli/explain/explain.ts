@@ -73,11 +73,11 @@ export async function explain(
 }
 
 /** A row under the field names that `--json` has had since 0.1.0. */
-// eslint-disable-next-line @typescript-eslint/no-unused-vars -- `waitMs` is not stored
 function rowJson({
   input: order,
   compensatedBy: undoneBy,
   money,
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- it is not stored
   waitMs,
   ...rest
 }: OrderRow): object {
