@@ -23,7 +23,7 @@ const CLOUD_ADDRESS = /\.(?:tmprl\.cloud|api\.temporal\.io)(?::\d+)?$/i;
 
 /** The return type is inferred, because `Config` derives from it. */
 export function readConfig(variables: Variables) {
-  const { deploymentName, buildId, ...values } = {
+  const { deploymentName, buildId, tlsServerName, ...values } = {
     ...readSection(LISTENING, variables),
     ...readSection(REVERSE_PROXY, variables),
     ...readSection(LAUNCHER, variables),
@@ -58,7 +58,10 @@ export function readConfig(variables: Variables) {
   // Checked here too, so that a wrong value stops every process and the launcher.
   for (const name of TEMPORAL_SWITCHES) variables.flag(name);
   variables.text(TEMPORAL.apiKey.name);
-  const isCloud = CLOUD_ADDRESS.test(values.temporalAddress ?? '');
+  // A private endpoint has an address of its own.
+  const isCloud = [values.temporalAddress, tlsServerName].some((name) =>
+    CLOUD_ADDRESS.test(name ?? ''),
+  );
   const activityLimit =
     values.maxActivitiesPerSecond ?? (isCloud ? CLOUD_ACTIVITIES_PER_SECOND : 0);
 

@@ -90,10 +90,11 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
     assert.equal(explained.exitCode, 0, explained.out + explained.err);
   });
 
-  it('passes doctor', async () => {
+  it('passes doctor, which asks for a statement timeout', async () => {
     const { exitCode, out } = await cli('doctor');
 
     assert.equal(exitCode, 0, out);
+    assert.match(out, /warn +schema of orders .*without a statement timeout/);
   });
 
   it('shows payloads in the Temporal Web UI after an operator has logged in', async () => {

@@ -39,6 +39,9 @@ describe('the environment', () => {
     assert.equal(limitAt('shop.a1b2c.tmprl.cloud:7233', '0'), undefined);
     assert.equal(limitAt('temporal:7233'), undefined);
     assert.equal(limitAt('temporal:7233', '40'), 40);
+    const TEMPORAL_TLS_SERVER_NAME = 'shop.a1b2c.tmprl.cloud';
+    const privately = parseConfig({ TEMPORAL_ADDRESS: '10.0.0.5:7233', TEMPORAL_TLS_SERVER_NAME });
+    assert.equal(privately.maxActivitiesPerSecond, 150);
   });
 
   it('ignores Kubernetes service links in port variables', () => {

@@ -16,11 +16,14 @@ export async function startCloudProxy(address: string) {
   const upstream = connect(`http://${address}`);
   const sessions = new Set<ServerHttp2Session>();
   const server = createServer();
+  /** The method of each call, such as `DescribeTaskQueue`. */
+  const calls: string[] = [];
   server.on('session', (session) => {
     sessions.add(session);
     session.on('close', () => sessions.delete(session));
   });
   server.on('stream', (stream, headers) => {
+    calls.push(headers[':path']?.split('/').at(-1) ?? '');
     if (headers[':path']?.startsWith('/temporal.api.operatorservice.') === true) {
       stream.respond(REJECTION, { endStream: true });
       return;
@@ -46,6 +49,7 @@ export async function startCloudProxy(address: string) {
   await once(server, 'listening');
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    calls,
     close: (): void => {
       server.close();
       for (const session of sessions) session.destroy();

@@ -14,6 +14,7 @@ import {
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
 import { withinTimeLimit } from '../../saga/client/index.js';
+import { remembered } from '../../util/remembered.js';
 import { within } from '../../util/within.js';
 import { component } from '../openapi/components.js';
 import { jsonResponse } from '../openapi/responses.js';
@@ -22,6 +23,10 @@ import type { RouteContext } from './context.js';
 
 /** The checks run in parallel, because an orchestrator's probe times out after a few seconds. */
 const CHECK_TIMEOUT_MS = 2_000;
+
+/** Temporal Cloud allows a namespace 30 list calls a second. These two checks count, and repairs need the allowance. */
+const REMEMBER_ATTRIBUTES = { resultMs: 60_000, errorMs: 1_000 };
+const REMEMBER_WORKER = { resultMs: 5_000, errorMs: 1_000 };
 
 type CheckResult = Static<typeof Check>;
 
@@ -77,13 +82,20 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
     },
   );
 
-  const checkAll = (): Promise<readonly CheckResult[]> =>
-    Promise.all([
+  const attributes = remembered(() => checkSearchAttributes(context), REMEMBER_ATTRIBUTES);
+  const worker = remembered(() => checkWorker(context, isRecent), REMEMBER_WORKER);
+  const checkAll = (): Promise<readonly CheckResult[]> => {
+    const temporal = checkTemporal(context);
+    // What is remembered counts only while Temporal responds.
+    const ifReachable = async (read: () => Promise<string>): Promise<string> =>
+      (await Promise.all([read(), temporal]))[0];
+    return Promise.all([
       check('postgres', () => checkPostgres(context)),
-      check('temporal', () => checkTemporal(context)),
-      check('search-attributes', () => checkSearchAttributes(context)),
-      check('worker', () => checkWorker(context, isRecent)),
+      check('temporal', () => temporal),
+      check('search-attributes', () => ifReachable(attributes)),
+      check('worker', () => ifReachable(worker)),
     ]);
+  };
   /** Concurrent requests share one round of checks, because probes have no rate limit. */
   let inFlight: Promise<readonly CheckResult[]> | undefined;
 

@@ -9,6 +9,7 @@ import {
   refusalAt,
   workflowVersionAt,
 } from '../../platform/postgres/upgrade-level.js';
+import { isBehindPooler } from '../../saga/postgres/index.js';
 import { failingEndpoints } from '../../webhooks/failing-endpoints.js';
 import { queryOf } from '../../webhooks/queue.js';
 import { skewResult, skewOf } from './api-checks.js';
@@ -108,6 +109,12 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Result> {
         'Check whether the URL points to a standby, or default_transaction_read_only is on.',
       );
     }
+    if (has === newest && (await lacksTimeout(client))) {
+      return warn(
+        `at version ${has}, the newest, but behind a pooler or proxy without a statement timeout`,
+        "Set one: alter role NAME set statement_timeout = '10s'.",
+      );
+    }
     if (has === newest) return ok(`at version ${has}, the newest`);
     if (has < newest) {
       return fail(`at version ${has} of ${newest}`, 'Migrate it: npx order-saga migrate.');
@@ -117,6 +124,12 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Result> {
       'A newer release migrated this database. Use that release’s CLI.',
     );
   });
+}
+
+/** The app sets its own timeout only on a session of its own. Neon's proxy passes for a pooler too. */
+async function lacksTimeout(client: pg.Client): Promise<boolean> {
+  const { rows } = await client.query<{ statement_timeout: string }>('show statement_timeout');
+  return rows[0]?.statement_timeout === '0' && (await isBehindPooler(client));
 }
 
 async function withClient(

@@ -2,6 +2,7 @@ import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client
 import type { Client, ScheduleExecutionResult } from '@temporalio/client';
 import type { Config } from '../../platform/config.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
+import { retentionCommand } from '../../platform/temporal/retention.js';
 import {
   missingSearchAttributes,
   registerCommand,
@@ -38,10 +39,7 @@ export function temporalChecks(
       const seconds = Number(kept?.workflowExecutionRetentionTtl?.seconds ?? 0);
       const compared = `namespace ${namespace} retains workflows for ${seconds} s; IDEMPOTENCY_TTL_SECONDS is ${idempotencyTtlSeconds}`;
       if (seconds >= idempotencyTtlSeconds) return ok(compared);
-      return warn(
-        compared,
-        `temporal operator namespace update --namespace ${namespace} --retention ${idempotencyTtlSeconds}s`,
-      );
+      return warn(compared, retentionCommand(namespace, idempotencyTtlSeconds));
     }),
     check('search attributes', UNREACHABLE, async () => {
       const missing = await withTimeout(() =>

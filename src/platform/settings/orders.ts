@@ -133,7 +133,7 @@ export const ORDERS = {
     usedBy: ['worker'],
     description: [
       'The most activity starts and retries per second, of all workers together. Give every worker the same value.',
-      '0 is no limit. The default is 150 if TEMPORAL_ADDRESS is at Temporal Cloud, and otherwise 0.',
+      '0 is no limit. The default is 150 if TEMPORAL_ADDRESS or TEMPORAL_TLS_SERVER_NAME is at Temporal Cloud, and otherwise 0.',
     ],
   }),
   waitSeconds: setting('WAIT_SECONDS', integer(10, 0, 60), {

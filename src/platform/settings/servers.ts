@@ -132,6 +132,11 @@ export const TEMPORAL = {
     description:
       'Switch. Unset: on if there is an API key or a certificate (TEMPORAL_TLS_CLIENT_CERT_PATH, TEMPORAL_TLS_CLIENT_KEY_PATH).',
   }),
+  tlsServerName: setting('TEMPORAL_TLS_SERVER_NAME', optionalText, {
+    ...ENVCONFIG,
+    description:
+      "The name on the server's certificate, as for a private endpoint of Temporal Cloud.",
+  }),
   disableHostVerification: readElsewhere('TEMPORAL_TLS_DISABLE_HOST_VERIFICATION', {
     ...ENVCONFIG,
     description:

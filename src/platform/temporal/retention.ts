@@ -25,6 +25,11 @@ const CHECK_INTERVAL_MS = 3_600_000;
 /** The delay after a failed check. */
 const RETRY_MS = 60_000;
 
+/** The command that raises a namespace's retention. Temporal Cloud takes whole days. */
+export const retentionCommand = (namespace: string, seconds: number): string =>
+  `temporal operator namespace update --namespace ${namespace} --retention ${seconds}s` +
+  ` (on Temporal Cloud: tcld namespace retention set --namespace ${namespace} --retention-days ${Math.ceil(seconds / 86_400)})`;
+
 /**
  * Warns if a response is stored for longer than Temporal retains its workflow. If the row were lost in between, the
  * same key would create a second order.
@@ -50,7 +55,7 @@ export async function watchRetention(
     if (retentionSeconds < ttlSeconds && retentionSeconds !== known) {
       logger.warn(
         { ttlSeconds, retentionSeconds },
-        `IDEMPOTENCY_TTL_SECONDS is above the retention of the namespace; run: temporal operator namespace update --namespace ${namespace} --retention ${ttlSeconds}s`,
+        `IDEMPOTENCY_TTL_SECONDS is above the retention of the namespace; run: ${retentionCommand(namespace, ttlSeconds)}`,
       );
     }
     known = retentionSeconds;

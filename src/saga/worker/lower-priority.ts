@@ -4,6 +4,7 @@ import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { withinTimeLimit } from '../client/temporal/calls.js';
+import { grpcErrorOf } from '../client/temporal/errors.js';
 import { PRIORITIES, REPORT_MARGIN_MS } from '../common/index.js';
 import { execution } from './execution.js';
 
@@ -12,11 +13,20 @@ const PREFERRED_ATTEMPTS = 3;
 /** By default 30 s for a step and 90 s for a compensation, which outlasts the restart of a service. */
 const PREFERRED_SHARE_OF_DEADLINE = 0.1;
 
+/** gRPC's INVALID_ARGUMENT, PERMISSION_DENIED and UNIMPLEMENTED: this server never takes the call. */
+const UNSUPPORTED: ReadonlySet<unknown> = new Set([3, 7, 12]);
+
 /**
  * Makes a saga's call take turns with new sagas once it keeps failing. Otherwise the retries for one service that is
  * down could use all capacity.
  */
 export function lowerPriorityOfRetries(client: Client): ActivityInterceptorsFactory {
+  let hasWarned = false;
+  const report = (error: unknown): void => {
+    const isNews = !hasWarned && UNSUPPORTED.has(grpcErrorOf(error)?.code);
+    hasWarned ||= isNews;
+    log[isNews ? 'warn' : 'debug']('could not lower the priority of a call', { error });
+  };
   return ({ info }) => {
     if (info.priority?.priorityKey !== PRIORITIES.begun || !keepsFailing(info)) return {};
     return {
@@ -27,7 +37,8 @@ export function lowerPriorityOfRetries(client: Client): ActivityInterceptorsFact
           } catch (error) {
             const isRetried = error instanceof ApplicationFailure && !error.nonRetryable;
             // Before the failure is reported: an update during the backoff would reschedule the retry.
-            if (isRetried && 'sagaStep' in Object(input.args[0])) await lowerPriority(client);
+            if (isRetried && 'sagaStep' in Object(input.args[0]))
+              await lowerPriority(client).catch(report);
             throw error;
           }
         },
@@ -55,7 +66,5 @@ async function lowerPriority(client: Client): Promise<void> {
   };
   await withinTimeLimit(client.connection, REPORT_MARGIN_MS / 2, () =>
     client.workflowService.updateActivityOptions(request),
-  ).catch((error: unknown) => {
-    log.debug('could not lower the priority of a call', { error });
-  });
+  );
 }

@@ -47,6 +47,18 @@ describe('a server that denies access to its list of search attributes, as Tempo
     await until(async () => (await api.get('/readyz')).status === 200);
   });
 
+  it('spends hardly any list calls on probes', async () => {
+    const [before, begunMs] = [cloud.calls.length, Date.now()];
+
+    for (let probes = 0; probes < 50; probes += 1)
+      assert.equal((await api.get('/readyz')).status, 200);
+
+    const spent = cloud.calls
+      .slice(before)
+      .filter((method) => /^(Count|DescribeTaskQueue)/.test(method));
+    assert.ok(spent.length <= 3 + (Date.now() - begunMs) / 5_000, spent.join());
+  });
+
   it('makes the worker, doctor and migrate report missing attributes, with the command to add them', async () => {
     const { address } = await sharedTemporal();
     const { path } = await temporalCli();

@@ -35,6 +35,6 @@ describe('the retention of the namespace', () => {
 
     assert.equal((await historyRetention.get()).values[0]?.value, 3_600);
     assert.equal(warnings.length, 2);
-    assert.match(warnings[1] ?? '', /--namespace ours --retention 86400s/);
+    assert.match(warnings[1] ?? '', /--namespace ours --retention 86400s .*--retention-days 1\)/);
   });
 });

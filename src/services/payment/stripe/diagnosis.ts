@@ -39,7 +39,7 @@ export async function diagnose(
     permission('payments', 'write access to PaymentIntents', paymentIntents.cancel(NO_PAYMENT)),
     permission(
       'refunds',
-      'write access to Refunds',
+      'write access to Refunds, which Stripe may list as "Charges and Refunds"',
       refunds.create({ payment_intent: NO_PAYMENT }),
     ),
     permission('disputes', 'read access to Disputes', disputes.list({ limit: 1 })),
