@@ -11,7 +11,7 @@ const FIRST_DELAY_MS = 500;
 export function beforeCommitOf(
   check: CommitCheck | undefined,
 ): NonNullable<SagaPluginOptions['beforeCommit']> {
-  return async ({ saga, id, steps, start }, isFirstRun) => {
+  return async ({ saga, id, workflowId, steps, start }, isFirstRun) => {
     if (check === undefined || saga !== orderSaga.workflow) return;
     const { attempt, isLocal, scheduledTimestampMs, currentAttemptScheduledTimestampMs } =
       activityInfo();
@@ -19,7 +19,7 @@ export function beforeCommitOf(
     // By Temporal's clock. A first attempt is always retried, however long it has waited for a worker.
     const mayRetry =
       isLocal || currentAttemptScheduledTimestampMs - scheduledTimestampMs < stepDeadlineMs;
-    await check({ id, steps, start, isFirstRun, mayRetry }).catch((error: unknown) => {
+    await check({ id, workflowId, steps, start, isFirstRun, mayRetry }).catch((error: unknown) => {
       throw ApplicationFailure.create({
         type: FAILURES.stepUnknown,
         message: `The payment cannot be read before the commit: ${reasonOf(error)}`,

@@ -117,7 +117,8 @@ describe('the command line, with Stripe and manual capture', () => {
   });
 
   it('exits with 3 for a refund that a dispute rules out, and shows why', async () => {
-    const orderId = orderIdOf(await submit('pm_card_createDispute'));
+    const orderId = orderIdOf(await submit('pm_card_visa'));
+    stripe.account.dispute(stripe.intentOf(orderId).id);
 
     const ran = await run('refund', orderId, '-w', '60');
 

@@ -7,6 +7,7 @@ import type { OrderDocument } from '../../src/orders/documents.js';
 import { freeEventsAt } from '../../src/saga/client/temporal/wakes.js';
 import { command } from '../cli/command.js';
 import { ended } from '../support/money.js';
+import { loseRows } from '../support/records.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
@@ -195,6 +196,20 @@ describe('an order that waits', () => {
       });
 
       await until(() => isUp(`http://127.0.0.1:${stack.env['PORT']!}/readyz`));
+      await assertCancelledFor('payment-refunded');
+    });
+
+    it('is not confirmed if Postgres loses it just before its commit', async () => {
+      await placeInLongReview();
+      refundInDashboard(3_000);
+      behaviors = { label: 'is late' };
+      await wake();
+      await until(() => calls.some(({ key }) => key === `${id}:custom#label`));
+      const { sagaId } = await read();
+
+      await loseRows(stack, { ids: [id] });
+
+      await stack.temporal.workflow.result(sagaId);
       await assertCancelledFor('payment-refunded');
     });
 

@@ -63,7 +63,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
     mirror,
     updates,
     guard: hasChanges ? createDuplicateGuard(mirror.store, refundStore, updates) : undefined,
-    checkCommit: hasChanges ? createCommitCheck(payment, mirror, logger) : undefined,
+    checkCommit: hasChanges ? createCommitCheck(payment, orders, mirror, logger) : undefined,
     follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),
   };
 }

@@ -6,15 +6,17 @@ import type { Service } from '../../platform/config.js';
 import { readCharge } from '../../platform/downstream/charges.js';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.js';
 import { keyOf } from '../../workflows/order-saga.js';
+import type { Orders } from '../bind-orders.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { MirrorState } from '../store/payments.js';
 import type { PaymentMirror } from './payment-mirror.js';
 
-/** Nobody refunds or disputes a payment this soon, so a quick order needs no read. */
+/** People do not refund or dispute a payment this soon, so a quick order needs no read. */
 const QUICK_MS = 5_000;
 
 export interface Commit {
   readonly id: string;
+  readonly workflowId: string;
   readonly steps: readonly StepRecord[];
   /** Of the workflow. */
   readonly start: {
@@ -33,18 +35,15 @@ export type CommitCheck = (commit: Commit) => Promise<void>;
 
 export function createCommitCheck(
   payment: Service,
+  orders: Orders,
   mirror: PaymentMirror,
   logger: FastifyBaseLogger,
 ): CommitCheck {
   return async (commit) => {
     const { id: orderId, mayRetry } = commit;
     if (isRecent(commit, [earliestPayment(commit)])) return;
-    const stored = await mirror.store.read(orderId);
-    if (stored?.order.decision || stored?.order.cancelRequestedAt) return;
-    if (stored === undefined) {
-      if (mayRetry) throw new Error('Postgres does not have the order');
-      return;
-    }
+    const stored = (await mirror.store.read(orderId)) ?? (await restore(commit));
+    if (stored === undefined || stored.order.decision || stored.order.cancelRequestedAt) return;
     const needsRead = !isRecent(commit, timesOfPayment(commit, stored.order));
     const order = needsRead
       ? await read(stored).catch((err: unknown) => {
@@ -57,6 +56,12 @@ export function createCommitCheck(
     const cause = order.payment && whyMoneyIsGone(order.payment.view, (one) => !one.refundKey);
     await mirror.cancelFor(order, cause ?? undefined);
   };
+
+  /** The commit would write a lost row again, but its cancel needs the row first. */
+  async function restore({ id, workflowId }: Commit): Promise<MirrorState | undefined> {
+    await orders.restoreRows(workflowId);
+    return mirror.store.read(id);
+  }
 
   async function read(stored: MirrorState): Promise<OrderRow> {
     const { order } = stored;
