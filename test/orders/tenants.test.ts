@@ -360,7 +360,10 @@ describe('every statement on idempotency records and orders', () => {
     await stores.orders.countByAttention();
     await stores.orders.plannedSteps();
     await stores.orders.mirrorHealth();
-    await createPaymentStore(recording(database.pool, executed), LIMITS).requestOutdated();
+    const payments = createPaymentStore(recording(database.pool, executed), LIMITS);
+    await payments.requestOutdated();
+    await payments.requestCancel('ORD-1', 'payment-refunded');
+    await payments.savePartialCapture('ORD-1', { amountCharged: 1, currency: 'JPY' });
     await stores.claims.purge(1);
   }
 

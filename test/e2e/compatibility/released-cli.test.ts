@@ -117,7 +117,12 @@ for (const release of LIBRARY_RELEASES) {
       ]);
 
       assert.match(stock, /25 on hand/);
-      assert.match(doctor, /ok +workflow version/);
+      // From 0.3.0, `doctor` warns of a level above its own.
+      const isOutdated = release.level >= 4 && release.level < NEWEST_LEVEL;
+      assert.match(
+        doctor,
+        isOutdated ? /warn +workflow version.*handles only/ : /ok +workflow version/,
+      );
       assert.deepEqual(JSON.parse(upgrade), {
         workflowVersion: 2,
         ...(release.level >= 3 && { level: NEWEST_LEVEL }),

@@ -34,7 +34,7 @@ describe('order-saga upgrade', () => {
     for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
   });
 
-  for (const level of [1, 2, 3]) {
+  for (const level of [1, 2, 3, 4]) {
     it(`switches from level ${level} once`, async () => {
       await setLevel(level);
 
@@ -44,7 +44,7 @@ describe('order-saga upgrade', () => {
         { workflowVersion: 2, level: 5, isChanged: true },
         { workflowVersion: 2, level: 5, isChanged: false },
       ]);
-      assert.equal(await levelOf(database.pool), 4);
+      assert.equal(await levelOf(database.pool), 5);
     });
   }
 

@@ -1,4 +1,4 @@
-/** Sends wake signals, but not so many that they fill a history. Each one leads to a call, and adds about 11 events. */
+/** Sends wake signals, but not so many that they fill a history. Each one leads to a call, and adds about 12 events. */
 import type { Client } from '@temporalio/client';
 import { WAKE_SIGNAL } from '../../common/index.js';
 import { digestOf } from '../start/key.js';
@@ -7,7 +7,7 @@ import { digestOf } from '../start/key.js';
 const FREE_EVENTS = 500;
 
 /** A little more than a wait's own polls add, so that they do not use up that room. */
-const FREE_EVENTS_PER_PERIOD = 5;
+const FREE_EVENTS_PER_PERIOD = 6;
 
 /** In a longer history, one wake gets through per period. */
 const FIRST_PERIOD_MS = 10_000;
