@@ -20,6 +20,7 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   await cp(join(ROOT, 'dist'), join(folder, 'dist'), { recursive: true });
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   await cp(join(ROOT, 'scripts'), join(folder, 'scripts'), { recursive: true });
+  await cp(join(ROOT, 'migrations'), join(folder, 'migrations'), { recursive: true });
   await cp(join(ROOT, 'package.json'), join(folder, 'package.json'));
   const file = join(folder, 'dist/workflows/place-order.js');
   const text = await readFile(file, 'utf8');
