@@ -208,11 +208,9 @@ function orderFacts(
         const refunds = lines.filter(({ kind }) => kind === 'refund');
         const of = (kind: InventoryLine['kind']): InventoryLine[] =>
           (goods.get(orderId) ?? []).filter((line) => line.kind === kind);
-        const totalOf = (all: readonly PaymentLine[] = []): number =>
-          sum(all.map(({ amount }) => amount));
         const hadRefund = reviews.get(orderId)?.event.endsWith('refund') === true;
         const refundedInReview =
-          hadRefund && document?.status === 'cancelled' ? totalOf(byStaff.get(orderId)) : 0;
+          hadRefund && document?.status === 'cancelled' ? totalOf(byStaff.get(orderId) ?? []) : 0;
         const net = totalOf(charges) - totalOf(refunds) - refundedInReview;
         return [
           orderId,
@@ -332,3 +330,6 @@ export function collect<T>(
 }
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+export const totalOf = (items: readonly { readonly amount: number }[]): number =>
+  sum(items.map(({ amount }) => amount));

@@ -7,6 +7,7 @@ import {
   problemOf,
   refundIdOf,
   sum,
+  totalOf,
 } from './facts.js';
 import type { Facts, Request } from './facts.js';
 import { broken } from './violation.js';
@@ -202,6 +203,3 @@ const succeeded = (refunds: readonly RefundDocument[]): RefundDocument[] =>
   refunds.filter(({ status }) => status === 'succeeded');
 
 const countOf = (units: Units): number => sum(units.map(({ quantity }) => quantity));
-
-const totalOf = (items: readonly { readonly amount: number }[]): number =>
-  sum(items.map(({ amount }) => amount));

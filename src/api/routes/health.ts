@@ -97,7 +97,7 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
     ]);
   };
   /** Concurrent requests share one round of checks, because probes have no rate limit. */
-  let inFlight: Promise<readonly CheckResult[]> | undefined;
+  const checkOnce = remembered(checkAll, { resultMs: 0, errorMs: 0 });
 
   app.get(
     '/readyz',
@@ -112,8 +112,7 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
       },
     },
     async (_request, reply) => {
-      inFlight ??= checkAll().finally(() => (inFlight = undefined));
-      const checks = await inFlight;
+      const checks = await checkOnce();
       if (checks.every(({ ok }) => ok)) {
         return reply.send({ status: 'ready', checks });
       }
