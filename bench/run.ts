@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
 import { chooseLayouts, runBursts } from './burst/run.js';
+import { chooseScenarios, runLimits } from './limit/run.js';
 import { describeMachine, nodeWarning } from './machine.js';
 import { measureSystem } from './measure-system.js';
 import { wholeNumbers } from './options.js';
@@ -25,6 +26,7 @@ interface Options {
   readonly seconds: number;
   readonly warmUp: number;
   readonly burst?: readonly number[];
+  readonly limit?: true;
   readonly only?: string;
   readonly out?: string;
 }
@@ -49,6 +51,11 @@ const options = new Command('npm run bench --')
       .argParser(wholeNumbers(1))
       .conflicts(['quick', 'report', 'rounds', 'seconds', 'warmUp', 'out']),
   )
+  .addOption(
+    new Option('--limit', 'a sale against a rate limit; --only then takes its scenarios').conflicts(
+      ['burst', 'quick', 'report', 'rounds', 'seconds', 'warmUp', 'out'],
+    ),
+  )
   .addOption(new Option('--baseline <folder>').hideHelp())
   .on('option:baseline', () => say('--baseline is ignored. bench:pair compares checkouts.'))
   .parse()
@@ -64,6 +71,7 @@ const path = resolve(ROOT, options.out ?? RESULTS);
 try {
   if (options.report) await writeReport(await readResults(path));
   else if (options.burst) await burst(options.burst);
+  else if (options.limit) await limit();
   else await run();
 } catch (error) {
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
@@ -83,6 +91,13 @@ async function burst(sizes: readonly number[]): Promise<void> {
   const layouts = chooseLayouts(options.only);
   prepare();
   await runBursts(layouts, sizes);
+}
+
+async function limit(): Promise<void> {
+  const scenarios = chooseScenarios(options.only);
+  prepare();
+  if (scenarios.some((name) => /^(?:dbos|restate)/.test(name))) installPeers();
+  await runLimits(scenarios);
 }
 
 async function run(): Promise<void> {

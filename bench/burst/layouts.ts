@@ -6,7 +6,7 @@ import type { SystemContext } from '../systems/system.js';
 
 export const OTHER_TOKEN = 'the-token-of-another-tenant';
 
-const TENANTS = { API_KEYS: `demo:${TOKEN},other:${OTHER_TOKEN}` };
+export const TENANTS = { API_KEYS: `demo:${TOKEN},other:${OTHER_TOKEN}` };
 
 export interface BurstStack extends Ours {
   /** The processes that run a worker. */

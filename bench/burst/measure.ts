@@ -3,7 +3,9 @@ import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rowsOf } from '../ledgers.js';
 import { anOrder, drive, percentile, post } from '../load.js';
+import type { Target } from '../load.js';
 import { signal } from '../session.js';
+import type { Ours } from '../systems/ours.js';
 import { usageOf } from '../usage.js';
 import { OTHER_TOKEN } from './layouts.js';
 import type { BurstStack } from './layouts.js';
@@ -48,10 +50,10 @@ export async function measureBurst(stack: BurstStack, size: number): Promise<Bur
 }
 
 /** Waits for no outcome, and repeats a request that gets 503. @returns the orders' ids. */
-async function placeAll(stack: BurstStack, size: number): Promise<string[]> {
+export async function placeAll(stack: Target, size: number, next = anOrder): Promise<string[]> {
   const agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS });
   const place = async (): Promise<string> => {
-    const request = { ...anOrder(), waitSeconds: 0 };
+    const request = { ...next(), waitSeconds: 0 };
     for (;;) {
       const { status, body } = await post(stack, agent, request);
       if (status < 300) return (JSON.parse(body) as { orderId: string }).orderId;
@@ -80,7 +82,7 @@ async function peakMemoryUntil(stack: BurstStack, isOver: () => Promise<boolean>
   return peakMb;
 }
 
-async function haveAllEnded({ ordersUrl }: BurstStack): Promise<boolean> {
+export async function haveAllEnded({ ordersUrl }: Ours): Promise<boolean> {
   const open = `select from orders where status not in ('confirmed', 'cancelled') limit 1`;
   return (await rowsOf(ordersUrl, open)).length === 0;
 }

@@ -5,7 +5,8 @@
  *   its checkout the same way, behind Fastify);
  * - each service call is a `DBOS.runStep` step, which is retried unless the service rejects it;
  * - the handle of a workflow that this process runs waits for it in memory, not in the database;
- * - the pool is as large as our API's, because 50 orders in flight exhaust the default of 10.
+ * - the pool is as large as our API's, because 50 orders in flight exhaust the default of 10;
+ * - if it is told a limit, orders go through a queue with that rate limit ("Queues & Concurrency").
  */
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import { serve, settings } from './entry.js';
@@ -48,10 +49,19 @@ DBOS.setConfig({
   logLevel: 'error',
 });
 await DBOS.launch();
+const queue =
+  config.ordersPerSecond &&
+  (await DBOS.registerQueue('orders', {
+    rateLimit: { limitPerPeriod: config.ordersPerSecond, periodSec: 1 },
+    // With the default of a second, every other poll comes just too early for the next period.
+    minPollingIntervalMs: 100,
+  }));
 await serve(
   config,
   async (id, request) => {
-    const handle = await DBOS.startWorkflow(placeOrder, { workflowID: id })(request);
+    const handle = await DBOS.startWorkflow(placeOrder, { workflowID: id, queueName: queue?.name })(
+      request,
+    );
     return handle.getResult();
   },
   () => DBOS.shutdown(),

@@ -5,4 +5,5 @@ Promise.withResolvers ??= function withResolvers() {
   return resolvers;
 };
 
-export const { serve, service, TerminalError } = await import('@restatedev/restate-sdk');
+export const { object, RetryableError, serve, service, TerminalError } =
+  await import('@restatedev/restate-sdk');

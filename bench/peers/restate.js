@@ -5,12 +5,20 @@
  *   one's result for a day ("Invocation: idempotent requests");
  * - each service call in `ctx.run`; a rejection is a `TerminalError`, which the handler catches to run its
  *   compensations (guide "Sagas", and `patterns-use-cases/src/sagas` of restatedev/examples);
- * - the typed ingress client, and the endpoint over HTTP/2 that the SDK serves by itself.
+ * - the typed ingress client, and the endpoint over HTTP/2 that the SDK serves by itself;
+ * - a 429 is a `RetryableError` with the service's delay (guide "Error Handling");
+ * - if it is told a limit, an order reserves its time at a virtual object and sleeps (guide "Rate Limiting").
  */
-import { serve as serveEndpoint, service, TerminalError } from './restate-sdk.js';
+import {
+  object,
+  RetryableError,
+  serve as serveEndpoint,
+  service,
+  TerminalError,
+} from './restate-sdk.js';
 import * as clients from '@restatedev/restate-sdk-clients';
 import { serve, settings } from './entry.js';
-import { cancelled, CONFIRMED, createSteps, Rejected } from './steps.js';
+import { cancelled, CONFIRMED, createSteps, Limited, Rejected } from './steps.js';
 
 const config = settings();
 const steps = createSteps(config);
@@ -21,14 +29,32 @@ const step = (ctx, name, call) =>
     try {
       await call();
     } catch (error) {
+      if (error instanceof Limited) {
+        throw RetryableError.from(error, { retryAfter: { seconds: error.retryAfterSeconds } });
+      }
       throw error instanceof Rejected ? new TerminalError(error.reason) : error;
     }
   });
+
+const limiter = object({
+  name: 'limiter',
+  handlers: {
+    /** @returns how many milliseconds the caller must wait. */
+    reserve: async (ctx) => {
+      const now = await ctx.date.now();
+      const turn = Math.max(now, (await ctx.get('next')) ?? 0);
+      ctx.set('next', turn + 1_000 / config.ordersPerSecond);
+      return Math.ceil(turn - now);
+    },
+  },
+});
 
 const orders = service({
   name: 'orders',
   handlers: {
     place: async (ctx, { order, hash }) => {
+      if (config.ordersPerSecond)
+        await ctx.sleep(await ctx.objectClient(limiter, 'payment').reserve());
       const compensations = [];
       try {
         // Register the compensation first, as the guide does.
@@ -45,7 +71,7 @@ const orders = service({
   },
 });
 
-await serveEndpoint({ services: [orders], port: config.endpointPort });
+await serveEndpoint({ services: [orders, limiter], port: config.endpointPort });
 const registered = await fetch(`${config.adminUrl}/deployments`, {
   method: 'POST',
   headers: { 'content-type': 'application/json' },

@@ -12,13 +12,28 @@ export class Rejected extends Error {
   }
 }
 
+/** A service's 429. */
+export class Limited extends Error {
+  constructor(retryAfterSeconds) {
+    super('The service is at its limit');
+    this.retryAfterSeconds = retryAfterSeconds;
+  }
+}
+
 export const CONFIRMED = { answerVersion: 1, status: 'confirmed' };
 export const cancelled = (reason) => ({ answerVersion: 1, status: 'cancelled', reason });
 
-export function createSteps({ paymentUrl, inventoryUrl }) {
+export function createSteps({ paymentUrl, inventoryUrl, paymentToken }) {
+  const pay = (path, key, body) =>
+    post(
+      `${paymentUrl}${path}`,
+      key,
+      body,
+      paymentToken && { authorization: `Bearer ${paymentToken}` },
+    );
   return {
     charge: ({ orderId, amount, currency, paymentMethod }) =>
-      post(`${paymentUrl}/charges`, stepKeys(orderSaga, orderId, 'payment').key, {
+      pay('/charges', stepKeys(orderSaga, orderId, 'payment').key, {
         orderId,
         amount,
         currency,
@@ -26,7 +41,7 @@ export function createSteps({ paymentUrl, inventoryUrl }) {
       }),
     refund: ({ orderId }) => {
       const { key, compensationKey } = stepKeys(orderSaga, orderId, 'payment');
-      return post(`${paymentUrl}/refunds`, compensationKey, { orderId, chargeKey: key });
+      return pay('/refunds', compensationKey, { orderId, chargeKey: key });
     },
     reserve: ({ orderId, items }) =>
       post(`${inventoryUrl}/reservations`, stepKeys(orderSaga, orderId, 'inventory').key, {
@@ -39,10 +54,10 @@ export function createSteps({ paymentUrl, inventoryUrl }) {
 /** The same as our timeout per attempt. */
 const TIMEOUT_MS = 10_000;
 
-async function post(url, key, body) {
+async function post(url, key, body, headers) {
   const response = await request(url, {
     method: 'POST',
-    headers: { 'content-type': 'application/json', 'idempotency-key': key },
+    headers: { 'content-type': 'application/json', 'idempotency-key': key, ...headers },
     body: JSON.stringify(body),
     headersTimeout: TIMEOUT_MS,
     bodyTimeout: TIMEOUT_MS,
@@ -52,5 +67,6 @@ async function post(url, key, body) {
   if (status >= 200 && status < 300) return;
   const reason = String(document.type).replace('/problems/', '');
   if (status === 402 || status === 422) throw new Rejected(reason);
+  if (status === 429) throw new Limited(Number(response.headers['retry-after']));
   throw new Error(`${url} returned ${status} ${reason}`);
 }

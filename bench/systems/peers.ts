@@ -28,6 +28,14 @@ interface Base {
   readonly services: Services;
 }
 
+/** For `npm run bench -- --limit`. */
+export interface PeerLimit {
+  /** The variables of a payment service with a provider. */
+  readonly paymentEnv: Readonly<Record<string, string>>;
+  /** What the peer is told to keep to, if anything. */
+  readonly ordersPerSecond: number | undefined;
+}
+
 /** Temporal as in its samples: see `peers/samples.js`. */
 export async function startSamples(context: SystemContext): Promise<System> {
   const base = await startBase(context);
@@ -66,15 +74,15 @@ export async function startBare(
 }
 
 /** DBOS: see `peers/dbos.js`. Its store is Postgres, the same server as the services'. */
-export async function startDbos(context: SystemContext): Promise<System> {
-  const base = await startBase(context);
-  const settings = { ...base.services, databaseUrl: base.databases.dbos };
+export async function startDbos(context: SystemContext, limit?: PeerLimit): Promise<System> {
+  const base = await startBase(context, limit?.paymentEnv);
+  const settings = { ...base.services, ...settingsOf(limit), databaseUrl: base.databases.dbos };
   return startEntry(context, 'dbos', settings, base, []);
 }
 
 /** Restate: see `peers/restate.js`. Its store is its own log, written through to the disk as it does by default. */
-export async function startRestate(context: SystemContext): Promise<System> {
-  const base = await startBase(context);
+export async function startRestate(context: SystemContext, limit?: PeerLimit): Promise<System> {
+  const base = await startBase(context, limit?.paymentEnv);
   const [ingress, admin, node, endpointPort] = await Promise.all(
     [1, 2, 3, 4].map(() => freePort()),
   );
@@ -96,9 +104,14 @@ export async function startRestate(context: SystemContext): Promise<System> {
     readyUrl: `${adminUrl}/health`,
   });
   const ingressUrl = `http://127.0.0.1:${ingress ?? ''}`;
-  const settings = { ...base.services, adminUrl, ingressUrl, endpointPort };
+  const settings = { ...base.services, ...settingsOf(limit), adminUrl, ingressUrl, endpointPort };
   return startEntry(context, 'restate', settings, base, [server.pid]);
 }
+
+const settingsOf = (limit: PeerLimit | undefined): object => ({
+  paymentToken: limit?.paymentEnv['PAYMENT_TOKEN'],
+  ordersPerSecond: limit?.ordersPerSecond,
+});
 
 async function untilServing(
   server: Child,
@@ -127,7 +140,10 @@ const restatePackage = (): string =>
   `@restatedev/restate-server-${process.platform}-${process.arch}`;
 
 /** Starts what every peer needs: Postgres and our two services. */
-async function startBase(context: SystemContext): Promise<Base> {
+async function startBase(
+  context: SystemContext,
+  paymentEnv: PeerLimit['paymentEnv'] = {},
+): Promise<Base> {
   const { folder, say } = context;
   const postgres = await startPostgres({
     dataDir: folder,
@@ -157,6 +173,7 @@ async function startBase(context: SystemContext): Promise<Base> {
         [`${name.toUpperCase()}_DATABASE_URL`]: databases[name],
         [`${name.toUpperCase()}_PORT`]: String(ports[name]),
         FAULTS: 'on',
+        ...(name === 'payment' && paymentEnv),
       },
       readyUrl: `http://127.0.0.1:${ports[name]}/readyz`,
     });

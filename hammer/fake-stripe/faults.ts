@@ -1,4 +1,5 @@
 /** What can go wrong with one request to the fake Stripe. */
+import { tokenBucket } from '../token-bucket.js';
 
 export const READS = [
   'retrieve',
@@ -46,10 +47,18 @@ export interface RandomFaults {
   readonly except?: (operation: Operation, fault: Fault) => boolean;
 }
 
+export interface RateLimit {
+  readonly perSecond: number;
+  /** Default: one limit for all calls, as in a sandbox. */
+  readonly isPerEndpoint?: boolean;
+}
+
 export function createFaults(initial: RandomFaults | undefined) {
   const planned: { readonly operation: Operation; readonly fault: Fault }[] = [];
   let random = initial;
   let state = initial?.seed ?? 0;
+  let limit: RateLimit | undefined;
+  const buckets = new Map<string, () => boolean>();
 
   /** Mulberry32. */
   function next(): number {
@@ -59,7 +68,19 @@ export function createFaults(initial: RandomFaults | undefined) {
     return ((bits ^ (bits >>> 14)) >>> 0) / 2 ** 32;
   }
 
+  function exceedsLimit(operation: Operation): boolean {
+    if (limit === undefined) return false;
+    const name = limit.isPerEndpoint ? operation : 'all';
+    const mayCall = buckets.get(name) ?? tokenBucket(limit.perSecond);
+    buckets.set(name, mayCall);
+    return !mayCall();
+  }
+
   return {
+    setLimit(next: RateLimit | undefined): void {
+      limit = next;
+      buckets.clear();
+    },
     plan(operation: Operation, fault: Fault, times = 1): void {
       for (let count = 0; count < times; count += 1) planned.push({ operation, fault });
     },
@@ -70,8 +91,10 @@ export function createFaults(initial: RandomFaults | undefined) {
     clear(): void {
       planned.length = 0;
       random = undefined;
+      limit = undefined;
     },
     take(operation: Operation): { readonly fault: Fault; readonly isRandom: boolean } | undefined {
+      if (exceedsLimit(operation)) return { fault: 'rate-limit', isRandom: false };
       const index = planned.findIndex((one) => one.operation === operation);
       if (index >= 0) return { fault: planned.splice(index, 1)[0]!.fault, isRandom: false };
       if (random === undefined || next() >= random.rate) return undefined;

@@ -255,7 +255,8 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     /** Fails the next requests of an operation. The SDK repeats a cut connection once, so a loss needs `times` 2. */
     fail: faults.plan,
     setRandomFaults: faults.setRandom,
-    /** Ends planned and random faults. */
+    setRateLimit: faults.setLimit,
+    /** Ends planned and random faults, and the rate limit. */
     heal: faults.clear,
     /** Runs the requests that a planned `late` fault held back. */
     deliverLate: () => Promise.allSettled(late.splice(0).map((run) => run())),

@@ -4,7 +4,6 @@ import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureIn } from '../domain/partial-capture.js';
-import type { Service } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
 import { flawOfValue } from '../platform/downstream/details.js';
 import type { FlawOf } from '../platform/downstream/details.js';
@@ -24,6 +23,8 @@ import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
+import { callAtPace } from './paced-call.js';
+import type { PacedService } from './paced-call.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {
@@ -51,7 +52,7 @@ interface KeyedPost {
  *   service of 0.1.0 does with a `description`. `waitFields` are details that a 202 reports only for the wait.
  */
 export async function postStep(
-  service: Service,
+  service: PacedService,
   attempt: StepAttempt,
   call: KeyedPost & {
     readonly isDone: (body: Body) => boolean;
@@ -98,7 +99,7 @@ export async function postStep(
 
 /** Makes a compensating call. @param call `outcome` is what the service returns if this call takes effect. */
 export async function postCompensation(
-  service: Service,
+  service: PacedService,
   attempt: StepAttempt,
   call: KeyedPost & { readonly name: string; readonly outcome: string },
 ): Promise<Facts & { outcome: string }> {
@@ -127,16 +128,22 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
 }
 
 function post(
-  service: Service,
+  service: PacedService,
   { path, label = path, key, body }: KeyedPost,
-  { signal, tenant }: StepAttempt,
+  attempt: StepAttempt,
 ): Promise<ServiceResponse> {
-  return inSpan(`POST ${label}`, { isCall: true }, async () => {
-    const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
-    const response = await callService({ ...service, tenant }, call, signal);
-    addAttributes({ 'http.request.method': 'POST', 'http.response.status_code': response.status });
-    return response;
-  });
+  const { signal, tenant } = attempt;
+  const send = (): Promise<ServiceResponse> =>
+    inSpan(`POST ${label}`, { isCall: true }, async () => {
+      const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
+      const response = await callService({ ...service, tenant }, call, signal);
+      addAttributes({
+        'http.request.method': 'POST',
+        'http.response.status_code': response.status,
+      });
+      return response;
+    });
+  return callAtPace(service, attempt, { key, label, send });
 }
 
 const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>

@@ -1,6 +1,6 @@
 import { SAGA_FAILURES } from '../saga/model/index.js';
 
-/** The `ApplicationFailure` types of an order's activities. Only `StepUnknown` is retried. */
+/** The `ApplicationFailure` types of an order's activities. Only `StepUnknown` and `StepLimited` are retried. */
 export const FAILURES = {
   paymentDeclined: 'PaymentDeclined',
   outOfStock: 'OutOfStock',

@@ -14,6 +14,7 @@ import { currentTracing } from '../platform/tracing/tracing.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { beforeCommitOf } from './checked-commit.js';
+import type { OverflowQueues } from './overflow-queues.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
@@ -52,14 +53,15 @@ interface Work {
   readonly refunds: Refunds;
   readonly activities: object;
   readonly checkCommit?: CommitCheck | undefined;
+  readonly overflowQueues: OverflowQueues;
 }
 
-/** Each worker needs its own result, because the plugin in it keeps state. */
-export function workerOptions(
+/** For the main task queue first, and then for each overflow queue. Use a result once: its plugin keeps state. */
+export async function workerOptions(
   config: Config,
   logger: FastifyBaseLogger,
-  { orders, refunds, activities, checkCommit }: Work,
-): WorkerOptions {
+  { orders, refunds, activities, checkCommit, overflowQueues }: Work,
+): Promise<WorkerOptions[]> {
   const { taskQueue, maxActivitiesPerSecond } = config;
   const { client } = orders.options;
   const sagas = sagaPlugin({
@@ -83,22 +85,28 @@ export function workerOptions(
     onRecovered: (what) => healedOrders.inc({ what }),
   });
   const { interceptors, ...code } = workflows();
-  return {
+  const common: WorkerOptions = {
     taskQueue,
     dataConverter: client.options.dataConverter,
-    ...code,
     activities: { ...activities, ...version1Activities(orders) },
     interceptors: {
       ...interceptors,
       activity: [...(interceptors?.activity ?? []), version1Steps],
     },
-    plugins: [sagas],
     ...versioning(config),
+    ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
+  };
+  const main: WorkerOptions = {
+    ...common,
+    ...code,
+    plugins: [sagas],
     ...TUNING,
     maxConcurrentWorkflowTaskExecutions: WORKFLOW_TASK_SLOTS[config.stepExecution],
-    ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),
     ...ISOLATE_TIMEOUT,
   };
+  // The other workers need the plugin's interceptors, but not its background work.
+  const withSteps = (await sagas.configureWorker?.(common)) ?? common;
+  return [main, ...overflowQueues.workerOptions(withSteps)];
 }
 
 /** Auto-upgrade: an order that waits for an operator for weeks must not keep an old build alive. */

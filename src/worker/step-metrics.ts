@@ -34,6 +34,7 @@ const RESULTS: ReadonlyMap<unknown, string> = new Map([
   [FAILURES.stepRejected, 'rejected'],
   [FAILURES.undoRefused, 'rejected'],
   [FAILURES.stepUnknown, 'unknown'],
+  [FAILURES.stepLimited, 'limited'],
 ]);
 
 /** By declared step, the outcome of a compensation that takes effect. */

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
+import type { State } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { shopStepActivities } from '../activities/checks-and-steps.js';
@@ -13,6 +14,7 @@ import { notedStepsOf } from '../orders/steps.js';
 import { readOrderRequest } from '../orders/store/orders.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
+import { mapShopServices } from '../platform/downstream/shop-services.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
 import { watchLevel } from '../platform/postgres/level-guard.js';
@@ -29,6 +31,7 @@ import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
+import { createOverflowQueues } from './overflow-queues.js';
 import { withPartialCaptures } from './partial-captures.js';
 import { startStepMetrics } from './step-metrics.js';
 
@@ -79,21 +82,28 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const checkStartup = createStartupCheck(pool, 'orders', logger, levelGuard);
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
+  const overflowQueues = createOverflowQueues(taskQueue);
   const activities = {
-    ...createActivities((name) => serviceOf(config, name), config.payments.capabilities),
-    ...shopStepActivities(config.shopServices, orderReader(pool)),
+    ...createActivities(
+      (name) => overflowQueues.add(name.toLowerCase(), serviceOf(config, name)),
+      config.payments.capabilities,
+    ),
+    ...shopStepActivities(
+      mapShopServices(config.shopServices, overflowQueues.add),
+      orderReader(pool),
+    ),
   };
   startStepMetrics(config.shopServices);
   const webhooks = createWebhookWorker(config, logger, pool, client);
   const orders = bindOrders(config, logger, pool, client);
   const refunds = bindRefunds(config, logger, pool, client);
   const payments = bindMirror({ config, logger, pool, namespace, orders, refunds });
-  /** Undefined until Temporal is reached. A stop may come before that. */
-  let worker: Worker | undefined;
+  /** One per task queue. Empty until Temporal is reached, and a stop may come before that. */
+  let workers: readonly Worker[] = [];
   let eagerClient: OrderWorker['eagerClient'] | undefined;
   let metrics: MetricsSource | undefined;
   let running: Promise<void> | undefined;
-  /** Ends the background loops that run beside `worker`. */
+  /** Ends the background loops that run beside `workers`. */
   let working: AbortController | undefined;
   let upkeep: Promise<unknown> | undefined;
 
@@ -102,7 +112,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     checkStartup,
     eagerClient: () => (working?.signal.aborted ? undefined : eagerClient?.()),
     metrics: () => metrics?.() ?? Promise.resolve(''),
-    isRunning: () => worker?.getState() === 'RUNNING',
+    isRunning: () => areAll(workers, 'RUNNING'),
     run: async () => {
       metrics = await sdkMetrics((telemetryOptions) => installRuntime(logger, telemetryOptions));
       await untilUsable();
@@ -115,7 +125,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     stop: async () => {
       stopping.abort();
       stopWorking();
-      await Promise.race([running, stopped(worker)]);
+      await Promise.race([running, stopped(workers)]);
       await upkeep;
       await Promise.all([pool.end(), closeClient()]);
     },
@@ -128,23 +138,24 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
 
   /** Takes work until `stopWorking`. */
   async function work(connection: NativeConnection): Promise<void> {
-    worker = await Worker.create({
-      ...workerOptions(config, logger, {
-        orders,
-        refunds,
-        activities: {
-          ...withGuardedRefund(
-            withPartialCaptures(activities, payments.mirror.store),
-            payments.guard,
-          ),
-          ...webhooks.activities,
-        },
-        checkCommit: payments.checkCommit,
-      }),
-      connection,
-      namespace,
-      shutdownGraceTime: graceMs,
+    const options = await workerOptions(config, logger, {
+      orders,
+      refunds,
+      activities: {
+        ...withGuardedRefund(
+          withPartialCaptures(activities, payments.mirror.store),
+          payments.guard,
+        ),
+        ...webhooks.activities,
+      },
+      checkCommit: payments.checkCommit,
+      overflowQueues,
     });
+    workers = await Promise.all(
+      options.map((one) =>
+        Worker.create({ ...one, connection, namespace, shutdownGraceTime: graceMs }),
+      ),
+    );
     // The level may have risen while Temporal was down.
     await untilUsable();
     if (stopping.signal.aborted) return;
@@ -152,7 +163,9 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     const { signal } = working;
     // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
     if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, client);
-    running = worker.run().finally(() => stopping.signal.aborted && connection.close());
+    running = Promise.all(workers.map((one) => one.run())).then(async () => {
+      if (stopping.signal.aborted) await connection.close();
+    });
     upkeep = Promise.all([
       keepRegistering(client.connection, namespace, logger, signal),
       watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, signal),
@@ -165,7 +178,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
 
   function stopWorking(): void {
     working?.abort();
-    if (worker?.getState() === 'RUNNING') worker.shutdown();
+    for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
   }
 
   /** Retries until it connects, because the worker may start before Temporal. */
@@ -192,8 +205,11 @@ function orderReader(pool: pg.Pool): ReadOrder {
   };
 }
 
-/** Resolves shortly after the worker has stopped. It never resolves without a worker. */
-async function stopped(worker: Worker | undefined): Promise<void> {
-  while (worker?.getState() !== 'STOPPED') await sleep(100);
+const areAll = (workers: readonly Worker[], state: State): boolean =>
+  workers.length > 0 && workers.every((one) => one.getState() === state);
+
+/** Resolves shortly after the workers have stopped. It never resolves without a worker. */
+async function stopped(workers: readonly Worker[]): Promise<void> {
+  while (!areAll(workers, 'STOPPED')) await sleep(100);
   await sleep(FINALIZE_TIMEOUT_MS);
 }

@@ -22,6 +22,7 @@ export interface Commit {
   readonly start: {
     readonly limits: Limits;
     readonly stepExecution?: StepExecution;
+    readonly isLevel5?: boolean;
     readonly requestedAt?: string | undefined;
   };
   /** False if an earlier run may have made the payment, at any time. */
@@ -88,13 +89,12 @@ const earliestPayment = (commit: Commit): string | undefined =>
  */
 function timesOfPayment(commit: Commit, { stepNotes }: OrderRow): readonly (string | undefined)[] {
   const { attempts, waitingSince, startedAt = '', endedAt = '' } = paymentStepOf(commit) ?? {};
-  const { stepExecution, limits } = commit.start;
-  // Attempts count from 1 again if the deadline starts over.
+  const { stepExecution, limits, isLevel5 } = commit.start;
+  // Before level 5, attempts count from 1 again if the deadline starts over.
+  const areAllCounted =
+    isLevel5 === true || Date.parse(endedAt) - Date.parse(startedAt) < limits.stepDeadlineMs;
   const isOneCall =
-    attempts === 1 &&
-    waitingSince === undefined &&
-    stepExecution !== 'local' &&
-    Date.parse(endedAt) - Date.parse(startedAt) < limits.stepDeadlineMs;
+    attempts === 1 && areAllCounted && waitingSince === undefined && stepExecution !== 'local';
   return isOneCall
     ? [endedAt, stepNotes?.['payment']?.endedAt ?? endedAt]
     : [earliestPayment(commit)];

@@ -29,6 +29,16 @@ export const byPlannedName = (services: ShopServices): ReadonlyMap<string, ShopS
     ),
   );
 
+/** @param change gets each service with its name on an order. */
+export function mapShopServices(
+  services: ShopServices,
+  change: (plannedName: string, service: ShopService) => ShopService,
+): ShopServices {
+  const changed = (kind: ShopStepKind): ShopService[] =>
+    services[kind].map((service) => change(plannedNameOf(kind, service.name), service));
+  return { check: changed('check'), custom: changed('custom') };
+}
+
 /** The entries that a new order plans. */
 export const activeNames = (services: readonly ShopService[]): string[] =>
   services.filter(({ isRetired }) => !isRetired).map(({ name }) => name);

@@ -56,7 +56,7 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly isPrioritized?: boolean;
   /**
    * The one flag for what workers of 0.3.0 cannot replay. A failing compensation then holds up the next one only
-   * briefly, and a waiting step records when it expires. Only the order app sets it, from its upgrade level 5.
+   * briefly, a waiting step records when it expires, and a limit does not use up a step's deadline. Only the order app sets it, from its upgrade level 5.
    * @internal
    */
   readonly isLevel5?: boolean;
@@ -98,8 +98,18 @@ export interface StepContext extends RunContext {
   readonly isPostponed?: boolean;
   /** For a local activity: whether the workflow has seen a cancel. */
   readonly isCancelled?: boolean;
-  /** Calls that a local activity made before this activity took over. */
+  /** Calls that earlier activities of this step have made, and that may have taken effect. */
   readonly earlierAttempts?: number;
+  /**
+   * True if the workflow understands an `Overflow` from this call.
+   * @internal
+   */
+  readonly canOverflow?: boolean;
+  /**
+   * True if the workflow starts the step over after a final `StepUnknown`, which marks an attempt that began late.
+   * @internal
+   */
+  readonly canStartOver?: boolean;
   /**
    * Set if the saga's function for the activity's input has thrown. The attempt then fails without a call.
    * The outer `saga` is empty in that case, so that a worker of 0.1.0, which ignores this field, makes no call either.
@@ -119,6 +129,20 @@ export interface StepResult {
 export interface RejectionDetails {
   /** False if an earlier call may still arrive, which a service that forgets its rejections would accept. */
   readonly calledOnce: boolean;
+}
+
+/**
+ * The detail of a final `StepLimited`. The attempt has had no effect, and the step is to wait in another task queue.
+ * @internal
+ */
+export interface Overflow {
+  readonly taskQueue: string;
+  /** How long the service has asked this call to wait. */
+  readonly delayMs: number;
+  /** For how long the service has worked on none of the worker's calls. */
+  readonly stalledMs: number;
+  /** Of this activity. */
+  readonly earlierAttempts: number;
 }
 
 /** The second argument of a step activity. */
@@ -148,12 +172,19 @@ export interface StepAttempt {
    * @internal
    */
   readonly hasWaited?: boolean;
+  /**
+   * Whether the attempt may fail with an `Overflow`.
+   * @internal
+   */
+  readonly canOverflow?: boolean | undefined;
 }
 
 /** The `ApplicationFailure` types that the library throws. */
 export const SAGA_FAILURES = {
   /** No definite result. The call is retried under the same key. */
   stepUnknown: 'StepUnknown',
+  /** The service is at its limit. The call is retried under the same key. */
+  stepLimited: 'StepLimited',
   /** The step's key is blocked, because the saga is being compensated. */
   stepVoided: 'StepVoided',
   /** The step was not called, because an earlier run has committed the saga. */

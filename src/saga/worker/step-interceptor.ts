@@ -26,6 +26,7 @@ import type {
 import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './execution.js';
+import { isLate, markLate } from './late-attempt.js';
 import type { Ending, Leased, Row } from './leased-call.js';
 import { warnOfMisspeltDetails } from './setup-checks.js';
 
@@ -74,6 +75,7 @@ export function stepInterceptor(
           return next({ ...input, args: [argument, attempt] });
         };
         const begunMs = performance.now();
+        const hasBegunLate = isLate(context);
         const report = (end: object): void =>
           onAttempt?.({ ...context, seconds: (performance.now() - begunMs) / 1_000, ...end });
         try {
@@ -86,7 +88,7 @@ export function stepInterceptor(
         } catch (error) {
           note(noteOfError(context, error));
           report({ error });
-          throw error;
+          throw hasBegunLate ? markLate(error) : error;
         }
       },
     },
@@ -143,6 +145,7 @@ function runStep(
         detailFields: findStep(saga.definition, step)?.details,
         stepState: stepState(),
         tenant: context.tenant,
+        ...(context.canOverflow && { canOverflow: true }),
       });
       if (!isPending(result) || context.canWait) return { result, isCalled };
       throw new Error('The result is pending, and this call cannot wait');

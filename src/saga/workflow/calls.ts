@@ -25,7 +25,8 @@ import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
 import { aheadOfNewSagas, BEHIND_ALL } from './priority.js';
 import type { Progress } from './progress.js';
-import { schedule, scheduleStep, toStepResult } from './schedule.js';
+import { schedule, toStepResult } from './schedule.js';
+import { scheduleStep } from './start-over.js';
 import { storeWrites } from './store-writes.js';
 
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
@@ -77,13 +78,11 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       const call = callOf(name, 'forward', stepInput, deadlineMs, change);
       return hasBegun ? preferred(call) : call;
     };
-    if (isRepeat)
-      return scheduleStep(start, asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
-    if (start.stepExecution !== 'local' || isParallel)
-      return scheduleStep(start, callWithin(stepDeadlineMs));
+    const run = (call: StepCall): Promise<StepResult> => scheduleStep(start, call, stepDeadlineMs);
+    if (isRepeat) return run(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
+    if (start.stepExecution !== 'local' || isParallel) return run(callWithin(stepDeadlineMs));
     return runLocally(callWithin(stepDeadlineMs), stepDeadlineMs, (leftMs) =>
-      scheduleStep(
-        start,
+      run(
         callWithin(Math.max(leftMs, Math.min(stepTimeoutMs, stepDeadlineMs)), {
           isFirstStart: false,
           earlierAttempts: 1,

@@ -8,6 +8,12 @@ export function applicationFailureOf(error: unknown): ApplicationFailure | undef
   return cause instanceof ApplicationFailure ? cause : undefined;
 }
 
+/** The SDK drops `nextRetryDelay` when it decodes a failure, so this reads the raw one. */
+export function requestedDelayMs(error: ApplicationFailure | undefined): number {
+  const delay = error?.failure?.applicationFailureInfo?.nextRetryDelay;
+  return Number(delay?.seconds ?? 0) * 1_000 + (delay?.nanos ?? 0) / 1e6;
+}
+
 export interface Rejection extends Partial<RejectionDetails> {
   readonly reason: string;
   /** The activity's own first detail. */

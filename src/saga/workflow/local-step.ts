@@ -15,6 +15,7 @@ import {
 import type { ActivityOptions } from '@temporalio/workflow';
 import { allowedDelayMs, FIRST_BACKOFF_MS, maxBackoffMs } from '../common/index.js';
 import type { StepContext } from '../common/index.js';
+import { requestedDelayMs } from './failures.js';
 
 /** Started, task scheduled, task started. A task that was lost leaves more events. */
 const FIRST_TASK_HISTORY_LENGTH = 3;
@@ -56,12 +57,6 @@ export async function runLocally(
     await backOff(requestedDelayMs(failure), endMs - Date.now(), deadlineMs);
     return fallBack(endMs - Date.now());
   }
-}
-
-/** The SDK drops `nextRetryDelay` when it decodes a failure, so this reads the raw one. */
-function requestedDelayMs(error: ApplicationFailure | undefined): number {
-  const delay = error?.failure?.applicationFailureInfo?.nextRetryDelay;
-  return Number(delay?.seconds ?? 0) * 1_000 + (delay?.nanos ?? 0) / 1e6;
 }
 
 /** The first timer is shielded. It ends the workflow task, after which a run and its replay agree about a cancel. */

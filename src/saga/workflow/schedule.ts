@@ -1,16 +1,8 @@
-/** Schedules a call's activity, and starts it over if its deadline has passed through no fault of the service. */
-import {
-  ActivityFailure,
-  ApplicationFailure,
-  log,
-  scheduleActivity,
-  TemporalFailure,
-  TimeoutFailure,
-} from '@temporalio/workflow';
+/** Schedules a call's activity. */
+import { ApplicationFailure, log, scheduleActivity, TemporalFailure } from '@temporalio/workflow';
 import { SAGA_FAILURES } from '../common/index.js';
-import type { SagaStart, StepResult } from '../common/index.js';
+import type { StepContext, StepResult } from '../common/index.js';
 import type { StepCall } from './local-step.js';
-import { aheadOfNewSagas } from './priority.js';
 
 /** Returns the call that takes a failed one's place, or throws the error. */
 type Recover = (call: StepCall, error: unknown) => Promise<StepResult>;
@@ -28,29 +20,6 @@ export function schedule(call: StepCall, recover?: Recover): Promise<StepResult>
   );
 }
 
-/**
- * Schedules a forward step. Time in the task queue counts against its deadline, so a prioritized saga also starts over
- * if the deadline finds it in the queue, or in its first attempt.
- */
-export function scheduleStep(
-  start: SagaStart,
-  call: StepCall,
-  isLastChance = false,
-): Promise<StepResult> {
-  if (!start.isPrioritized) return schedule(call);
-  return schedule(call, (failed, error) => {
-    if (!(error instanceof ActivityFailure && error.cause instanceof TimeoutFailure)) throw error;
-    // This type means that no attempt has begun.
-    if (error.cause.timeoutType === 'SCHEDULE_TO_START') {
-      return scheduleStep(start, repeated(failed), isLastChance);
-    }
-    // The call may have taken effect. It starts over only once, because it may also be what stops the worker.
-    if (isLastChance || wasRetrying(error)) throw error;
-    const options = { ...failed.options, ...aheadOfNewSagas(start) };
-    return scheduleStep(start, { ...repeated(failed), options }, true);
-  });
-}
-
 /** A worker without the plugin returns the bare result. The history keeps it, so the saga must be able to go on. */
 export function toStepResult(returned: unknown): StepResult {
   const { attempts, ...rest } = Object(returned) as Record<string, unknown>;
@@ -63,8 +32,10 @@ export function toStepResult(returned: unknown): StepResult {
 }
 
 /** Attempts count from 1 again, so a rejection must not pass for that of the only call. */
-function repeated(call: StepCall): StepCall {
-  const sagaStep = { ...call.input.sagaStep, isFirstStart: false };
+export const repeated = (call: StepCall): StepCall => withContext(call, { isFirstStart: false });
+
+export function withContext(call: StepCall, change: Partial<StepContext>): StepCall {
+  const sagaStep = { ...call.input.sagaStep, ...change };
   return { ...call, input: { ...call.input, sagaStep } };
 }
 
@@ -75,9 +46,4 @@ function isUnreadable(error: unknown): boolean {
     }
   }
   return false;
-}
-
-/** Whether an attempt had failed, and another was running at the deadline. The SDK decodes neither, so this reads the raw failure. */
-function wasRetrying({ failure }: ActivityFailure): boolean {
-  return Boolean(failure?.cause?.cause) && Number(failure?.activityFailureInfo?.startedEventId) > 0;
 }

@@ -25,6 +25,11 @@ export const PAYMENT_PROBLEMS = problemTypes({
     title: 'The refund needs an operator',
     detail: 'The service will not send this refund again. Check the payment at the provider.',
   },
+  'provider-limited': {
+    status: 429,
+    title: 'The payment provider is limiting calls',
+    detail: 'The call is not done yet. Repeat it with the same key, after `Retry-After`.',
+  },
   'provider-unavailable': {
     status: 503,
     title: 'The payment provider gave no definite response',
@@ -33,10 +38,17 @@ export const PAYMENT_PROBLEMS = problemTypes({
 });
 
 /** The 503 for an outcome that is not known yet, with `Retry-After`. */
-export function providerUnavailable(options: ProblemOptions = {}): Problem {
-  const headers = { 'retry-after': String(RETRY_AFTER_SECONDS), ...options.headers };
-  return new Problem(PAYMENT_PROBLEMS['provider-unavailable'], { ...options, headers });
-}
+export const providerUnavailable = (options: ProblemOptions = {}): Problem =>
+  new Problem(PAYMENT_PROBLEMS['provider-unavailable'], withRetryAfter(options));
+
+/** The 429 for a call that the provider's rate limit has stopped, with `Retry-After`. */
+export const providerLimited = (options: ProblemOptions): Problem =>
+  new Problem(PAYMENT_PROBLEMS['provider-limited'], withRetryAfter(options));
+
+const withRetryAfter = (options: ProblemOptions): ProblemOptions => ({
+  ...options,
+  headers: { 'retry-after': String(RETRY_AFTER_SECONDS), ...options.headers },
+});
 
 /** What to do about a refund that failed with this code, if a dispute is the cause. */
 export function disputeAdvice(failureCode: string | null): string | undefined {

@@ -1,7 +1,7 @@
 import type { PartialCapture } from '../../../domain/partial-capture.js';
 import { Problem } from '../../../platform/http/problem.js';
 import type { ProblemOptions } from '../../../platform/http/problem.js';
-import { providerUnavailable } from '../problems.js';
+import { providerLimited, providerUnavailable } from '../problems.js';
 import { AccountFault, KeySpent, Rejected } from './provider.js';
 
 /** The provider rejected the request itself, and no bank declined it. The shop's set-up may be the cause. */
@@ -27,6 +27,11 @@ export class Unreadable extends Error {
   }
 }
 
+/** The provider has done nothing for this call, because of its rate limit. */
+export class Limited extends Error {
+  override readonly name: string = 'Limited';
+}
+
 /** The fields that tell a caller that a repeat will not help. */
 const lastingCause = (cause: unknown): Pick<ProblemOptions, 'fields'> =>
   cause instanceof Unreadable ? { fields: { failureCode: cause.code, ...cause.charged } } : {};
@@ -34,7 +39,7 @@ const lastingCause = (cause: unknown): Pick<ProblemOptions, 'fields'> =>
 /** Adds the cause to the 503 of a read. It stays a 503, because a 404 would say that nothing was charged. */
 export function explainRead(error: unknown): never {
   const cause = error instanceof Problem ? error.cause : undefined;
-  if (!(cause instanceof Error)) throw error;
+  if (!(cause instanceof Error) || cause instanceof Limited) throw error;
   throw providerUnavailable({
     cause,
     detail: cause.message,
@@ -42,8 +47,9 @@ export function explainRead(error: unknown): never {
   });
 }
 
-/** Turns a failed provider call into a 503. */
+/** Turns a failed provider call into a 503, or into a 429 if it was limited. */
 export function unknownOutcome(cause: unknown): never {
+  if (cause instanceof Limited) throw providerLimited({ cause });
   throw cause instanceof Problem ? cause : providerUnavailable({ cause, ...lastingCause(cause) });
 }
 

@@ -7,7 +7,7 @@ import { alert } from './alerts.js';
 import type { Context } from './context.js';
 import { findPayment, isCreated, markCompensated, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { isOldFault, unknownOutcome } from './provider-errors.js';
+import { isOldFault, Limited, unknownOutcome } from './provider-errors.js';
 import { Rejected } from './provider.js';
 import type { NewRefund, ProviderRefund } from './provider.js';
 import type { Recovery } from './recovery.js';
@@ -100,6 +100,7 @@ export async function sendRefund(
     await store(context, row, [{ ...made, refundKey }]);
     return undefined;
   }
+  if (sent.reason instanceof Limited) return sent.reason;
   const refunds = await syncRefunds(context, row);
   const exists = refunds.some((one) => one.refundKey === refundKey && one.refundId !== null);
   return exists ? undefined : (sent.reason ?? new Error('The refund call failed.'));

@@ -4,7 +4,7 @@ import type { Context } from './context.js';
 import { reportIfInvalid } from './health.js';
 import { savePayment } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { isStored, unknownOutcome, Unreadable } from './provider-errors.js';
+import { isStored, Limited, unknownOutcome, Unreadable } from './provider-errors.js';
 import { Rejected } from './provider.js';
 import type { NewPayment, ProviderPayment } from './provider.js';
 
@@ -79,7 +79,7 @@ export function cancel(context: Context, row: CreatedRow): Promise<Observed> {
   });
 }
 
-/** After any error it reads the payment's state, because the call may have taken effect or lost a race. */
+/** After any error but a limit it reads the payment's state, because the call may have taken effect or lost a race. */
 async function move(
   context: Context,
   read: CreatedRow,
@@ -91,8 +91,12 @@ async function move(
   const key = `${read.chargeKey}:${operation}:${read.createdAt.getTime()}:${read.attempt}`;
   let error: unknown;
   const payment = await call(key).catch((thrown: unknown) => {
+    if (thrown instanceof Limited) unknownOutcome(thrown);
     error = thrown;
-    return context.provider.retrieve(read.paymentId).catch(unknownOutcome);
+    // A 429 would tell the caller that nothing has happened.
+    return context.provider
+      .retrieve(read.paymentId)
+      .catch((cause: unknown) => unknownOutcome(cause instanceof Limited ? thrown : cause));
   });
   const isDeclined = error instanceof Rejected && operation !== 'cancel';
   const { row } = await observe(

@@ -1,7 +1,7 @@
 /** Classifies the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, so none is rethrown. */
 import type { FastifyBaseLogger } from 'fastify';
 import Stripe from 'stripe';
-import { InvalidRequest, Unreadable } from '../adapter/provider-errors.js';
+import { InvalidRequest, Limited, Unreadable } from '../adapter/provider-errors.js';
 import { AccountFault, KeySpent, Rejected } from '../adapter/provider.js';
 
 export type Log = Pick<FastifyBaseLogger, 'info' | 'error'>;
@@ -55,6 +55,9 @@ export function translate(error: unknown, log: Log, isCreate = false): Error {
   }
   if (status === undefined) return new Error(`Stripe could not be reached. ${text}`);
   const message = `Stripe responded with ${status}. ${text}`;
+  // A lock timeout is a 429 too, but it is about one object.
+  if (code === 'rate_limit' || (status === 429 && code !== 'lock_timeout'))
+    return new Limited(message);
   // Only a replay proves that Stripe has stored the error. A skipped key that is still free would create a second
   // payment after a restore.
   if (status >= 500 && isCreate && !isReplay) return new Error(message);

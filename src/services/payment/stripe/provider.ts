@@ -14,6 +14,7 @@ import type { Log } from './errors.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
 import { hasAccountFault, isOurs, toPayment, toRefund } from './objects.js';
 import { allowedTypes } from './payment-methods.js';
+import { withRepeats } from './repeats.js';
 import { encodeReturnUrl } from './return-url.js';
 import { createTotals } from './totals.js';
 
@@ -59,7 +60,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
   }
 
   const changes = changeReads(stripe, fail);
-  return {
+  return withRepeats({
     name: 'stripe',
     isLive,
 
@@ -135,7 +136,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
     ...changes,
     totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
     diagnose: () => diagnose(stripe, isLive, fail),
-  };
+  });
 }
 
 function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {

@@ -1,0 +1,129 @@
+/** Makes a call at its service's pace. What cannot be made soon waits in Temporal, where it holds no worker's slot. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { activityInfo } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { FAILURES } from '../domain/failures.js';
+import type { Service } from '../platform/config.js';
+import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
+import type { ServiceResponse } from '../platform/downstream/response.js';
+import type { StepAttempt } from '../saga/model/index.js';
+import type { Overflow } from '../saga/worker/index.js';
+import type { Pace } from './pace.js';
+
+/** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */
+const PATIENCE_MS = 1_000;
+
+/** After a 429 without `Retry-After`. */
+const DEFAULT_DELAY_MS = 500;
+
+/** The share of an attempt's time that waiting may take. The call needs the rest. */
+const WAITING_SHARE = 0.5;
+
+export interface Limit {
+  readonly pace: Pace;
+  /** The task queue for steps that wait for this service. Workers take its tasks at the service's pace. */
+  readonly overflowQueue: string;
+}
+
+export interface PacedService extends Service {
+  /** Without it, calls are not spaced. */
+  readonly limit?: Limit;
+}
+
+interface Call {
+  readonly key: string;
+  /** What messages call it. */
+  readonly label: string;
+  readonly send: () => Promise<ServiceResponse>;
+}
+
+/** @returns any response but a 429. @throws ApplicationFailure `StepLimited`. */
+export async function callAtPace(
+  { limit }: PacedService,
+  attempt: StepAttempt,
+  call: Call,
+): Promise<ServiceResponse> {
+  if (limit === undefined) {
+    const response = await call.send();
+    if (response.status !== 429) return response;
+    throw retried(attempt, messageOf(call, response), response.retryAfterMs);
+  }
+  const { taskQueue, isLocal } = activityInfo();
+  const { signal, canOverflow, timeoutMs = 0 } = attempt;
+  const waitMs = timeoutMs * WAITING_SHARE;
+  if (taskQueue === limit.overflowQueue) return callInTurn(limit.pace, attempt, call, waitMs);
+  const hasTurn =
+    canOverflow || isLocal
+      ? await limit.pace.takeTurn('new', signal, Math.min(PATIENCE_MS, waitMs))
+      : await limit.pace.takeTurn('cannot-queue', signal, waitMs);
+  const response = hasTurn ? await sendAndReport(limit.pace, call) : undefined;
+  if (response !== undefined && response.status !== 429) return response;
+  const message = messageOf(call, response);
+  if (!canOverflow) throw retried(attempt, message, response?.retryAfterMs);
+  throw overflowed(limit, message, response && delayAfter(response));
+}
+
+/**
+ * For a task of the overflow queue, whose poll has taken the first turn. It repeats the call within the attempt,
+ * because Temporal's retry would go to the back of the queue.
+ */
+async function callInTurn(
+  pace: Pace,
+  attempt: StepAttempt,
+  call: Call,
+  waitMs: number,
+): Promise<ServiceResponse> {
+  const { signal } = attempt;
+  const endMs = performance.now() + waitMs;
+  for (;;) {
+    const response = await sendAndReport(pace, call);
+    if (response.status !== 429) return response;
+    const delayMs = delayAfter(response);
+    const leftMs = endMs - performance.now() - delayMs;
+    if (leftMs > 0) await sleep(delayMs, undefined, { signal });
+    if (leftMs > 0 && (await pace.takeTurn('cannot-queue', signal, leftMs))) continue;
+    throw retried(attempt, messageOf(call, response), response.retryAfterMs);
+  }
+}
+
+async function sendAndReport(pace: Pace, { key, send }: Call): Promise<ServiceResponse> {
+  const sentMs = performance.now();
+  const response = await send();
+  if (response.status === 429) pace.slowDown(key, sentMs);
+  else if (response.status < 300 || isDefiniteError(response)) pace.speedUp(key);
+  return response;
+}
+
+const delayAfter = ({ retryAfterMs }: ServiceResponse): number =>
+  retryAfterMs > 0 ? retryAfterMs : DEFAULT_DELAY_MS;
+
+const messageOf = ({ label }: Call, response: ServiceResponse | undefined): string =>
+  response === undefined
+    ? `${label} was not called yet, because the service is at its limit`
+    : `${label} returned ${summaryOf(response)}`;
+
+function retried(attempt: StepAttempt, message: string, retryAfterMs = NaN): Error {
+  const nextRetryDelay = attempt.retryDelayMs(retryAfterMs);
+  return ApplicationFailure.create({
+    type: FAILURES.stepLimited,
+    message,
+    ...(nextRetryDelay !== undefined && { nextRetryDelay }),
+  });
+}
+
+/** Ends this activity, so that the workflow schedules the step in the overflow queue. */
+function overflowed({ pace, overflowQueue }: Limit, message: string, delayMs = 0): Error {
+  const overflow: Overflow = {
+    taskQueue: overflowQueue,
+    delayMs,
+    stalledMs: Math.round(pace.stalledMs()),
+    earlierAttempts: activityInfo().attempt - 1,
+  };
+  return ApplicationFailure.create({
+    type: FAILURES.stepLimited,
+    message,
+    details: [overflow],
+    nonRetryable: true,
+    category: 'BENIGN',
+  });
+}

@@ -1,0 +1,68 @@
+/**
+ * One task queue per service, for the steps that wait because it is at its limit. A worker cannot choose among the tasks
+ * of one queue, so slowing down the main queue would also hold up webhooks, refunds and the other services.
+ */
+import { EventEmitter, once } from 'node:events';
+import type { ActivitySlotInfo, CustomSlotSupplier, WorkerOptions } from '@temporalio/worker';
+import { createPace } from '../activities/pace.js';
+import type { Pace } from '../activities/pace.js';
+import type { Limit, PacedService } from '../activities/paced-call.js';
+import type { Service } from '../platform/config.js';
+
+/** Per queue. */
+const POLLS = 3;
+const SLOTS = 300;
+
+/** A tuner must name every kind of slot. These workers run only activities. */
+const UNUSED = { type: 'fixed-size', numSlots: 2 } as const;
+
+export interface OverflowQueues {
+  /** Gives a service its pace and its queue. @param name must be the same on all workers. */
+  readonly add: <S extends Service>(name: string, service: S) => S & PacedService;
+  /** @param common the options that the workers of all queues share. */
+  readonly workerOptions: (common: WorkerOptions) => WorkerOptions[];
+}
+
+export function createOverflowQueues(taskQueue: string): OverflowQueues {
+  const limits = new Map<string, Limit>();
+  return {
+    add(name, service) {
+      const overflowQueue = `${taskQueue}/overflow/${name}`;
+      const limit = limits.get(name) ?? { pace: createPace(), overflowQueue };
+      limits.set(name, limit);
+      return { ...service, limit };
+    },
+    workerOptions: (common) =>
+      [...limits.values()].map(({ pace, overflowQueue }) => ({
+        ...common,
+        taskQueue: overflowQueue,
+        maxConcurrentActivityTaskPolls: POLLS,
+        tuner: {
+          activityTaskSlotSupplier: pacedSlots(pace),
+          workflowTaskSlotSupplier: UNUSED,
+          localActivityTaskSlotSupplier: UNUSED,
+          nexusTaskSlotSupplier: UNUSED,
+        },
+      })),
+  };
+}
+
+/** Each poll waits for a turn, so a task leaves Temporal's queue only when its call can be made. */
+function pacedSlots(pace: Pace): CustomSlotSupplier<ActivitySlotInfo> {
+  const events = new EventEmitter();
+  let running = 0;
+  return {
+    type: 'custom',
+    async reserveSlot(_context, signal) {
+      while (running >= SLOTS) await once(events, 'released', { signal });
+      await pace.takeTurn('queued', signal);
+      return {};
+    },
+    tryReserveSlot: () => null,
+    markSlotUsed: () => void (running += 1),
+    releaseSlot({ slotInfo }) {
+      if (slotInfo !== undefined) running -= 1;
+      events.emit('released');
+    },
+  };
+}
