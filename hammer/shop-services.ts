@@ -17,7 +17,14 @@ export interface ShopCall {
 }
 
 export type Behavior =
-  'works' | 'rejects' | 'waits' | 'fails' | 'is not found' | 'loses its response' | 'is late';
+  | 'works'
+  | 'rejects'
+  | 'waits'
+  | 'fails'
+  | 'limits'
+  | 'is not found'
+  | 'loses its response'
+  | 'is late';
 
 export interface ShopServices {
   readonly env: Readonly<Record<'ORDER_CHECKS' | 'ORDER_STEPS', string>>;
@@ -65,6 +72,7 @@ export async function startShopServices(
 
   function replyTo(call: ShopCall, behavior: Behavior): Reply {
     if (behavior === 'fails') return problem(503, 'unavailable');
+    if (behavior === 'limits') return problem(429, 'rate-limited');
     if (behavior === 'is not found') return problem(404, 'not-found');
     if (!call.isCompensation) return run(call, behavior);
     return behavior === 'rejects' ? problem(422, 'cannot-compensate') : compensate(call);

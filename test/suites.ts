@@ -54,8 +54,9 @@ const SUITES = {
       'e2e/shop-steps',
       'e2e/upgrade/data-folder',
     ],
-    // It has a stack of its own too, and mostly waits.
+    // These have a stack of their own too, and mostly wait.
     ['e2e/waiting-orders'],
+    ['e2e/rate-limits'],
     // These may rebuild `dist`, so they must not overlap each other.
     ['cli/processes', 'cli/streams', 'e2e/packages/app'],
     // These share the stack of `npm start`.

@@ -61,7 +61,7 @@ function bottleneck({ cpuMs }: OrderCost): string[] {
   const [busiest] = PARTS.toSorted((one, other) => cpuMs(other) - cpuMs(one));
   if (busiest === undefined || Number.isNaN(cpuMs(busiest))) return [];
   return [
-    `The first bottleneck is ${PART_NAMES[busiest].replace('Worker', 'worker')} CPU:`,
+    `Among the servers, the first bottleneck is ${PART_NAMES[busiest].replace('Worker', 'worker')} CPU:`,
     `in regular mode, one core serves ${Math.floor(1_000 / cpuMs(busiest))} orders/s.`,
   ];
 }

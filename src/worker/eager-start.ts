@@ -13,20 +13,28 @@ const AVOID_MS = 60_000;
 /** An eager start skips the task queue. In a burst, it would begin orders faster than the worker finishes them. */
 const MAX_CONCURRENT_STARTS = 16;
 
+/** A start that was not eager waits in the task queue. For this long, later ones must not overtake it. */
+const QUEUE_AFTER_MS = 2_000;
+
 /** Returns a client like the given one for eager workflow start, or undefined while the worker's connection is suspect. */
 export function eagerClientOn(
   connection: NativeConnection,
   { options: { namespace, dataConverter } }: Client,
 ): () => Client | undefined {
   let avoidedUntilMs = 0;
+  let queuedUntilMs = 0;
   let starting = 0;
   const watch: WorkflowClientInterceptor = {
     startWithDetails: async (input, next) => {
       const begunMs = performance.now();
       starting += 1;
       try {
-        const requestEagerStart = starting <= MAX_CONCURRENT_STARTS;
-        return await next({ ...input, options: { ...input.options, requestEagerStart } });
+        const isQueueing = begunMs < queuedUntilMs;
+        const requestEagerStart = !isQueueing && starting <= MAX_CONCURRENT_STARTS;
+        const started = await next({ ...input, options: { ...input.options, requestEagerStart } });
+        if (!isQueueing && !started.eagerlyStarted)
+          queuedUntilMs = performance.now() + QUEUE_AFTER_MS;
+        return started;
       } catch (error) {
         const nowMs = performance.now();
         if (nowMs - begunMs > SILENT_AFTER_MS) avoidedUntilMs = nowMs + AVOID_MS;

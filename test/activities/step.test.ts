@@ -128,9 +128,10 @@ describe('step activities', () => {
       ...[400, 404, 405, 413, 415].map(
         (status) => [`${status}`, problem(status, 'validation-failed'), 'StepRejected'] as const,
       ),
-      ...[301, 302, 307, 401, 403, 408, 425, 429, 500, 502, 503, 504].map(
+      ...[301, 302, 307, 401, 403, 408, 425, 500, 502, 503, 504].map(
         (status) => [`${status}`, problem(status, 'whatever'), 'StepUnknown'] as const,
       ),
+      ['429', problem(429, 'whatever'), 'StepLimited'],
     ];
     for (const [name, scripted, expected] of rows) {
       it(`${name} is ${expected}`, async () => {
@@ -209,9 +210,10 @@ describe('step activities', () => {
         (status) =>
           [`${status}`, problem(status, 'idempotency-key-reused'), 'UndoRefused'] as const,
       ),
-      ...[302, 401, 403, 408, 425, 429, 500, 503].map(
+      ...[302, 401, 403, 408, 425, 500, 503].map(
         (status) => [`${status}`, problem(status, 'whatever'), 'StepUnknown'] as const,
       ),
+      ['429', problem(429, 'whatever'), 'StepLimited'],
     ];
     for (const [name, scripted, expected] of rows) {
       it(`${name} is ${expected}`, async () => {

@@ -31,7 +31,7 @@ const RESTOCK = { plan: ['refund', 'restock'] };
 /** In seconds, with the default limits. A call gets its deadline and one more attempt. */
 const [CALL, PERSISTENT_CALL, WAIT, REFUND_WAIT, MARGIN] = [311.5, 911.5, 1_800, 3 * 86_400, 15];
 /** A step's deadline may start over. The commit's read of the payment has one. */
-const [STEP, COMMIT] = [2 * CALL, CALL];
+const [STEP, COMMIT] = [3 * CALL, CALL];
 
 const ago = (seconds: number): Date => new Date(Date.now() - seconds * 1_000);
 
@@ -145,7 +145,7 @@ describe('what needs an operator', () => {
       (await createOrderReader(database.pool, { ...LIMITS, ...limits }).read('demo', orderId))
         ?.attention;
 
-    assert.deepEqual(await attentionWith({ stepDeadlineMs: 5_000 }), ['overdue']);
+    assert.deepEqual(await attentionWith({ stepDeadlineMs: 3_000 }), ['overdue']);
     for (const attentionAfterSeconds of [2_000_000, 31_536_000]) {
       assert.deepEqual(
         await attentionWith({ stepDeadlineMs: 2_000_000_000, attentionAfterSeconds }),

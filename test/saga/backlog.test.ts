@@ -217,6 +217,41 @@ describe('a backlog of sagas', () => {
       });
     }
 
+    for (const [isLevel5, expected] of [
+      [true, 'confirmed'],
+      [false, 'cancelled'],
+    ] as const) {
+      it(`leaves a saga ${expected} if a late first attempt fails, ${isLevel5 ? 'from' : 'before'} level 5`, async () => {
+        const limits = { ...rig.trips.options.limits, stepDeadlineMs: 20_000 };
+        const options = { limits, isLevel5: () => Promise.resolve(isLevel5) };
+        const { submit, work, calls } = openQueue(options, () => {
+          if (calls.length > 1) return;
+          // As at the end of a deadline, no retry fits.
+          const nextRetryDelay = isLevel5 ? 1 : limits.stepDeadlineMs;
+          throw ApplicationFailure.create({ type: 'StepUnknown', nextRetryDelay });
+        });
+        const trip = await submit();
+        const scheduled = async () =>
+          (await trip.handle.fetchHistory()).events!.filter(
+            (event) => event.activityTaskScheduledEventAttributes?.activityType?.name === 'book',
+          );
+        await work(
+          () =>
+            until(async () => {
+              const [first] = await scheduled();
+              return Date.now() / 1_000 - Number(first?.eventTime?.seconds) > 6.5;
+            }),
+          NO_CALLS,
+        );
+
+        assert.equal(await work(trip.status), expected);
+        const ids = (await scheduled()).map(
+          (event) => event.activityTaskScheduledEventAttributes!.activityId,
+        );
+        assert.equal(ids[0] === ids[1], isLevel5);
+      });
+    }
+
     it('still ends a saga whose service keeps failing', async () => {
       const { submit, work } = openQueue(short(), () => assert.fail('down'));
 

@@ -8,8 +8,10 @@ import { sharedTemporal } from '../support/temporal.js';
 describe('the eager start', () => {
   afterEach(() => mock.restoreAll());
 
-  it('leaves the starts of a burst to the task queue', async () => {
+  it('leaves the starts of a burst to the task queue, and does not overtake them', async () => {
     const connection = await NativeConnection.connect(await sharedTemporal());
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
     const client = eagerClientOn(connection, new Client({ connection }))()!;
     let eager = 0;
     mock.method(
@@ -17,7 +19,8 @@ describe('the eager start', () => {
       'startWorkflowExecution',
       (request: { requestEagerExecution?: boolean }) => {
         if (request.requestEagerExecution) eager += 1;
-        return Promise.resolve({ runId: 'run' });
+        const task = request.requestEagerExecution ? { eagerWorkflowTask: {} } : {};
+        return Promise.resolve({ runId: 'run', ...task });
       },
     );
     const start = () =>
@@ -30,9 +33,13 @@ describe('the eager start', () => {
     await Promise.all(Array.from({ length: 100 }, start));
     const inBurst = eager;
     await start();
+    const afterBurst = eager;
+    nowMs += 2_000;
+    await start();
+    await start();
 
     await connection.close();
-    assert.deepEqual([inBurst, eager], [16, 17]);
+    assert.deepEqual([inBurst, afterBurst, eager], [16, 16, 18]);
   });
 
   it('avoids the worker’s connection for a minute after a start has hung on it', async () => {

@@ -9,8 +9,8 @@ import { refundSaga } from '../../workflows/refund-saga.js';
 /** The time that a workflow gets, beyond the deadlines of its calls, to run its tasks and store its progress. */
 const MARGIN_MS = 15_000;
 
-/** A step's deadline may start over once. It also does while no worker takes the call, which an operator must see. */
-const DEADLINES_PER_STEP = 2;
+/** What a service that returns only 429 gets. A backlog may take longer still, which an operator must see. */
+const DEADLINES_PER_STEP = 3;
 
 /** An order of the first release has no stored plan. It charges and reserves. */
 const VERSION_1_STEPS = 2;

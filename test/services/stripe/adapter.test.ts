@@ -64,7 +64,7 @@ describe('the payment service in Stripe mode', () => {
 
     it('is cancelled before it is declined, and keeps its decline code', async () => {
       const card = { paymentMethod: 'pm_card_visa_chargeDeclinedInsufficientFunds' };
-      stripe.fail('cancel', 'rate-limit');
+      stripe.fail('cancel', 'key-in-use');
       assert.equal((await service.charge(order, card)).status, 503);
 
       for (const { status, body } of [
@@ -104,7 +104,7 @@ describe('the payment service in Stripe mode', () => {
 
     it('is made once if Stripe forgets its keys between two attempts', async () => {
       stripe.fail('confirm', 'error-after');
-      stripe.fail('retrieve', 'rate-limit');
+      stripe.fail('retrieve', 'key-in-use');
       assert.equal(await summaryOf(service.charge(order)), '503 provider-unavailable');
       stripe.expireKeys();
 
@@ -406,7 +406,7 @@ describe('the payment service in Stripe mode', () => {
 
     it('does not report voided while it cannot list', async () => {
       await losing(() => service.charge(order));
-      stripe.fail('list', 'rate-limit');
+      stripe.fail('list', 'key-in-use');
 
       assert.equal((await service.compensate(order)).status, 503);
       assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
@@ -462,7 +462,7 @@ describe('the payment service in Stripe mode', () => {
       const firstPage = stripe.hold('list');
       const compensation = service.compensate(order);
       await firstPage.arrived;
-      stripe.fail('list', 'rate-limit');
+      stripe.fail('list', 'key-in-use');
       firstPage.release();
 
       assert.equal(await summaryOf(compensation), '200 refunded');

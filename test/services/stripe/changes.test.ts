@@ -122,7 +122,7 @@ describe('the capability "changes" in Stripe mode', () => {
 
     it('is not reported without its dispute while Stripe fails', async () => {
       await service.charge(order);
-      stripe.fail('list-disputes', 'rate-limit');
+      stripe.fail('list-disputes', 'key-in-use');
 
       assert.equal((await service.read(order))['status'], 503);
     });
@@ -359,7 +359,7 @@ describe('the capability "changes" in Stripe mode', () => {
     for (const id of [stripe.account.charges().at(-1)!.id, 're_none', 'cus_1'])
       assert.equal((await find(id)).status, 404);
     stripe.fail('retrieve-refund', 'rate-limit');
-    assert.equal((await find(ids[2]!)).status, 503);
+    assert.equal((await find(ids[2]!)).status, 429);
   });
 
   it("lists a period's totals, also if the key cannot read charges", async () => {

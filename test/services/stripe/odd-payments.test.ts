@@ -93,8 +93,8 @@ describe('a payment that differs from its record', () => {
 
   it('is not blamed for an outage', async () => {
     await service.charge(order);
-    stripe.fail('list-refunds', 'rate-limit');
+    stripe.fail('list-refunds', 'key-in-use');
 
-    assert.match(await failedRead(), /^503 temporary Stripe responded with 429/);
+    assert.match(await failedRead(), /^503 temporary Stripe responded with 409/);
   });
 });

@@ -91,7 +91,7 @@ export async function startStripeService(
 export async function definite(call: () => Promise<Response>): Promise<Response> {
   for (let attempts = 1; ; attempts += 1) {
     const response = await call();
-    if (response.status < 500 || attempts === 30) return response;
+    if ((response.status < 500 && response.status !== 429) || attempts === 30) return response;
   }
 }
 

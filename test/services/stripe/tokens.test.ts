@@ -125,7 +125,7 @@ describe('a charge with a ConfirmationToken', () => {
   });
 
   it('is cancelled by a compensation that comes before its confirm', async () => {
-    stripe.fail('confirm', 'rate-limit');
+    stripe.fail('confirm', 'key-in-use');
     const fields = token();
     assert.equal((await service.charge(order, fields)).status, 503);
 

@@ -62,6 +62,7 @@ async function record({
   returned,
   storedAction,
   terms,
+  startOvers,
   ...scenario
 }: Recording) {
   const order = anOrder({
@@ -111,6 +112,12 @@ async function record({
       poison && !healed && operation === 'refund' ? 'never' : undefined,
     ...scenario,
     onCall: async ({ operation, nth }) => {
+      const startOver = operation === 'reserve' && startOvers?.[nth - 1];
+      if (startOver === 'late') throw ApplicationFailure.nonRetryable('down', 'StepUnknown');
+      if (startOver === 'overflow') {
+        const overflow = { taskQueue, delayMs: 1_000, stalledMs: 0, earlierAttempts: 0 };
+        throw ApplicationFailure.nonRetryable('429', 'StepLimited', overflow);
+      }
       if (operation === wakeAt && nth === 2) await handle.signal(WAKE_SIGNAL);
       if (operation !== cancelAt || cancelled) return;
       cancelled = true;

@@ -30,6 +30,8 @@ export interface Recording extends Scenario {
   readonly storedAction?: 'retry' | 'resolve';
   /** What that resolve records. */
   readonly terms?: ResolveTerms;
+  /** The final errors of the first calls of the inventory step, each of which starts it over. */
+  readonly startOvers?: readonly ('overflow' | 'late')[];
   /** Cancels the order at the first call of this operation. */
   readonly cancelAt?: Operation;
   /** Plays the operator. */
@@ -304,6 +306,12 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...PRIORITIZED,
   ...SHOP_STEPS,
   ...HEAD_STARTS,
+  'level-5-started-over': {
+    ...DONE,
+    isPrioritized: true,
+    isLevel5: true,
+    startOvers: ['overflow', 'late', 'overflow'],
+  },
   'stored-retry': { ...SOLD_OUT, poison: true, storedAction: 'retry' },
   'stored-resolve': { ...SOLD_OUT, poison: true, storedAction: 'resolve' },
   'stored-resolve-paid-outside': {

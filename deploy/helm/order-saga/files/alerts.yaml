@@ -87,7 +87,7 @@ groups:
         # Keep `for` above STEP_DEADLINE_MS plus the window, so that a single order in a quiet hour pages nobody.
         expr: >-
           sum by (step)
-          (rate(order_saga_step_duration_seconds_count{direction="forward",step!~"refund|restock",result=~"unknown|rejected"}[2m])) > 0
+          (rate(order_saga_step_duration_seconds_count{direction="forward",step!~"refund|restock",result=~"unknown|rejected|limited"}[2m])) > 0
           unless sum by (step)
           (rate(order_saga_step_duration_seconds_count{direction="forward",result=~"done|refused|pending"}[2m])) > 0
         for: 8m

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { ApiError } from '../../../hammer/fake-stripe/account.js';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { until } from '../../support/until.js';
+import { newOrder, startStripeService, TOKEN } from './service.js';
+import type { StripeService } from './service.js';
+
+describe('the payment service at Stripe’s rate limit', () => {
+  let database: TestDatabase;
+  let stripe: FakeStripe;
+  let service: StripeService;
+  let order: string;
+  let firstRequest: number;
+
+  const operations = () => stripe.requests.slice(firstRequest).map(({ operation }) => operation);
+
+  before(async () => {
+    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+    service = await startStripeService(database.pool, stripe);
+    await service.charge(newOrder());
+  });
+  beforeEach(() => {
+    stripe.heal();
+    order = newOrder();
+    firstRequest = stripe.requests.length;
+  });
+  after(async () => {
+    await service.app.close();
+    await Promise.all([stripe.close(), database.close()]);
+  });
+
+  it('returns 429 with Retry-After at once for a new charge', async () => {
+    stripe.fail('create', 'rate-limit');
+
+    const response = await service.app.inject({
+      method: 'POST',
+      url: '/charges',
+      headers: { authorization: `Bearer ${TOKEN}`, 'idempotency-key': `${order}:payment` },
+      payload: { orderId: order, amount: 1000, currency: 'JPY', paymentMethod: 'pm_ok' },
+    });
+
+    assert.deepEqual(
+      [
+        response.statusCode,
+        response.json<{ type: string }>().type,
+        response.headers['retry-after'],
+      ],
+      [429, '/problems/provider-limited', '1'],
+    );
+    assert.deepEqual(operations(), ['create']);
+  });
+
+  it('repeats a confirm, and begins no other charge meanwhile', async () => {
+    stripe.fail('confirm', 'rate-limit', 5);
+    const charging = service.charge(order);
+    // The last pause is the longest.
+    await until(() => operations().filter((one) => one === 'confirm').length === 5);
+
+    const other = await service.charge(newOrder());
+
+    assert.deepEqual([other.summary, (await charging).status], ['429 provider-limited', 201]);
+    assert.equal(operations().filter((one) => one === 'create').length, 1);
+  });
+
+  it('reads nothing after a confirm that stays limited', async () => {
+    stripe.fail('confirm', 'rate-limit', 100);
+
+    assert.equal((await service.charge(order)).summary, '429 provider-limited');
+    assert.deepEqual([...new Set(operations())], ['create', 'confirm']);
+  });
+
+  it('returns 503 if only the read after a failed confirm is limited, because the card may be charged', async () => {
+    stripe.fail('confirm', 'error-after');
+    stripe.fail('retrieve', 'rate-limit', 100);
+
+    assert.equal((await service.charge(order)).summary, '503 provider-unavailable');
+  });
+
+  it('refunds once through a limit', async () => {
+    await service.charge(order);
+    stripe.fail('list-refunds', 'rate-limit', 2);
+    stripe.fail('refund', 'rate-limit', 2);
+
+    assert.equal((await service.compensate(order)).summary, '200 refunded');
+    assert.equal(stripe.moneyOf(order).refunded, 1000);
+  });
+
+  it('does not take a lock timeout for a limit', async () => {
+    const end = stripe.reject('create', new ApiError(429, 'Locked.', { code: 'lock_timeout' }));
+
+    const { summary } = await service.charge(order).finally(end);
+
+    assert.equal(summary, '503 provider-unavailable');
+  });
+});
