@@ -29,7 +29,7 @@ describe('the payment service at Stripe’s rate limit', () => {
   });
   after(async () => {
     await service.app.close();
-    await Promise.all([stripe.close(), database.close()]);
+    await Promise.all([stripe.close(), database.drop()]);
   });
 
   it('returns 429 with Retry-After at once for a new charge', async () => {
