@@ -23,6 +23,7 @@ import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
+import type { PacedCall } from './pace.js';
 import { callAtPace } from './paced-call.js';
 import type { PacedService } from './paced-call.js';
 
@@ -103,7 +104,7 @@ export async function postCompensation(
   attempt: StepAttempt,
   call: KeyedPost & { readonly name: string; readonly outcome: string },
 ): Promise<Facts & { outcome: string }> {
-  const response = await post(service, call, attempt);
+  const response = await post(service, { ...call, isCompensation: true }, attempt);
   if (isDefiniteError(response)) throw unexpected(FAILURES.undoRefused, call, response);
   const repeated = `already-${call.outcome}`;
   const outcome = [call.outcome, repeated, 'voided'].find((one) => one === outcomeOf(response));
@@ -129,7 +130,7 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
 
 function post(
   service: PacedService,
-  { path, label = path, key, body }: KeyedPost,
+  { path, label = path, key, body, isCompensation }: KeyedPost & PacedCall,
   attempt: StepAttempt,
 ): Promise<ServiceResponse> {
   const { signal, tenant } = attempt;
@@ -143,7 +144,7 @@ function post(
       });
       return response;
     });
-  return callAtPace(service, attempt, { key, label, send });
+  return callAtPace(service, attempt, { key, isCompensation, label, send });
 }
 
 const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>

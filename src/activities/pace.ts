@@ -1,105 +1,89 @@
 /**
- * Spaces out one worker's calls to a service that returns 429. Each 429 lowers the rate, and each other result raises
- * it. The rate so settles a little above the limit, whatever that is and however many workers share it.
+ * Spaces out one worker's calls to one service. A call that has had a 429 repeats in a line of its own, because the limit
+ * may be about its customer or its endpoint alone. Such calls then neither slow down the others nor take their turns.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import PQueue from 'p-queue';
+import { createAdaptiveLine } from './adaptive-line.js';
+import type { AdaptiveLine } from './adaptive-line.js';
 
-/** In calls per second. The first 429 sets `first`, and calls are no longer spaced above `max`. */
-const RATE = { min: 0.5, first: 25, max: 200 };
+/** Among the calls that have had no 429. */
+const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
 
-/** With these, about every fourth call gets a 429. Fewer would leave part of the allowance unused. */
-const SLOWDOWN = 0.85;
-/** The constant part helps the slowest worker most, so the workers' shares converge. */
-const SPEEDUP = { factor: 1.04, perSecond: 0.03 };
+/** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
+const STALLED_AFTER = { service: 3, call: 10 };
 
-/** A limit has ended if no call has met it for this long. */
-const QUIET_MS = 20_000;
+/** A call that ends elsewhere is never reported here, so the oldest are forgotten. */
+const MAX_KEYS = 10_000;
 
-/** Further 429s for one key are taken to be about that call alone, such as a limit per customer. */
-const SLOWDOWNS_PER_KEY = 3;
+/** 429s in a row. */
+interface Streak {
+  readonly count: number;
+  readonly sinceMs: number;
+}
 
-/** Who gets a turn first. */
-const PRIORITIES = { 'cannot-queue': 2, queued: 1, new: 0 };
+export interface PacedCall {
+  readonly key: string;
+  /** A service may serve its compensations, and still return only 429 to its steps. */
+  readonly isCompensation?: boolean | undefined;
+}
 
-export type Lane = keyof typeof PRIORITIES;
+export interface Turn {
+  readonly key: string;
+  /** Whether the call could wait in the overflow queue instead, or has come from there. */
+  readonly place: keyof typeof PRIORITIES;
+  readonly signal: AbortSignal;
+  readonly patienceMs: number;
+}
 
 export interface Pace {
-  /** @returns false if the turn does not come within `patienceMs`. @throws the signal's reason. */
-  readonly takeTurn: (lane: Lane, signal: AbortSignal, patienceMs?: number) => Promise<boolean>;
+  /** Waits until a task may leave the overflow queue. That is also its call's turn, unless it has had a 429. */
+  readonly takePollTurn: (signal: AbortSignal) => Promise<unknown>;
+  /** @returns false if the turn does not come in time. @throws the signal's reason. */
+  readonly takeTurn: (turn: Turn) => Promise<boolean>;
   /** Reports a 429. @param sentMs by `performance.now`. */
-  readonly slowDown: (key: string, sentMs: number) => void;
+  readonly slowDown: (call: PacedCall, sentMs: number) => void;
   /** Reports a response that shows that the service has worked on the call. */
-  readonly speedUp: (key: string) => void;
-  /** The time since the first 429 after the last call that the service has worked on, or 0. */
-  readonly stalledMs: () => number;
+  readonly speedUp: (call: PacedCall) => void;
+  /** For how long the service has returned only 429, to all steps or to this call. */
+  readonly stalledMs: (key: string) => number;
 }
 
 export function createPace(): Pace {
-  const line = new PQueue({ concurrency: 1 });
-  const limitsByKey = new Map<string, number>();
-  let rate = Infinity;
-  let limitedAtMs = -Infinity;
-  let slowedAtMs = -Infinity;
-  let stalledAtMs: number | undefined;
+  const [firstCalls, repeats] = [createAdaptiveLine(), createAdaptiveLine()];
+  const streaks = new Map<string, Streak>();
+  let ofService: Streak | undefined;
+  const lineOf = (key: string): AdaptiveLine => (streaks.has(key) ? repeats : firstCalls);
 
   return {
-    takeTurn,
-    stalledMs: () => (stalledAtMs === undefined ? 0 : performance.now() - stalledAtMs),
-    speedUp(key) {
-      stalledAtMs = undefined;
-      limitsByKey.delete(key);
-      rate = rate * SPEEDUP.factor + SPEEDUP.perSecond;
+    takePollTurn: (signal) => firstCalls.takeTurn(PRIORITIES.queued, signal),
+    async takeTurn({ key, place, signal, patienceMs }) {
+      const streak = streaks.get(key);
+      if (streak !== undefined) return repeats.takeTurn(-streak.count, signal, patienceMs);
+      return place === 'queued' || firstCalls.takeTurn(PRIORITIES[place], signal, patienceMs);
     },
-    slowDown(key, sentMs) {
-      if (!isLimited()) {
-        limitsByKey.clear();
-        rate = RATE.first;
-      }
-      limitedAtMs = performance.now();
-      stalledAtMs ??= limitedAtMs;
-      const limits = (limitsByKey.get(key) ?? 0) + 1;
-      limitsByKey.set(key, limits);
-      // Calls that were in flight together count once.
-      if (sentMs < slowedAtMs || limits > SLOWDOWNS_PER_KEY) return;
-      slowedAtMs = limitedAtMs;
-      rate = Math.max(RATE.min, rate * SLOWDOWN);
+    slowDown({ key, isCompensation }, sentMs) {
+      lineOf(key).slowDown(sentMs);
+      if (!isCompensation) ofService = longer(ofService);
+      streaks.set(key, longer(streaks.get(key)));
+      const [oldest = ''] = streaks.keys();
+      if (streaks.size > MAX_KEYS) streaks.delete(oldest);
     },
+    speedUp({ key, isCompensation }) {
+      lineOf(key).speedUp();
+      if (!isCompensation) ofService = undefined;
+      streaks.delete(key);
+    },
+    stalledMs: (key) =>
+      Math.max(
+        ageOf(ofService, STALLED_AFTER.service),
+        ageOf(streaks.get(key), STALLED_AFTER.call),
+      ),
   };
-
-  function isLimited(): boolean {
-    return rate <= RATE.max && performance.now() - limitedAtMs < QUIET_MS;
-  }
-
-  async function takeTurn(lane: Lane, signal: AbortSignal, patienceMs?: number): Promise<boolean> {
-    if (!isLimited()) return true;
-    const lanesAhead = Object.values(PRIORITIES).filter((one) => one >= PRIORITIES[lane]);
-    const ahead = lanesAhead.reduce((sum, priority) => sum + line.sizeBy({ priority }), 0);
-    if (patienceMs !== undefined && ahead * gapMs() > patienceMs) return false;
-    signal.throwIfAborted();
-    const leaving = new AbortController();
-    const leave = (): void => leaving.abort();
-    const timer = patienceMs === undefined ? undefined : setTimeout(leave, patienceMs);
-    signal.addEventListener('abort', leave);
-    const hasTurn = await waitInLine(lane, leaving.signal);
-    clearTimeout(timer);
-    signal.removeEventListener('abort', leave);
-    signal.throwIfAborted();
-    return hasTurn;
-  }
-
-  /** A turn holds up the line for one gap. */
-  function waitInLine(lane: Lane, signal: AbortSignal): Promise<boolean> {
-    return new Promise((resolve) => {
-      const turn = async (): Promise<void> => {
-        resolve(true);
-        await sleep(gapMs());
-      };
-      line.add(turn, { priority: PRIORITIES[lane], signal }).catch(() => resolve(false));
-    });
-  }
-
-  function gapMs(): number {
-    return isLimited() ? 1_000 / rate : 0;
-  }
 }
+
+const longer = (streak: Streak | undefined): Streak => ({
+  count: (streak?.count ?? 0) + 1,
+  sinceMs: streak?.sinceMs ?? performance.now(),
+});
+
+const ageOf = (streak: Streak | undefined, leastCount: number): number =>
+  streak !== undefined && streak.count >= leastCount ? performance.now() - streak.sinceMs : 0;

@@ -8,7 +8,7 @@ import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
 import type { StepAttempt } from '../saga/model/index.js';
 import type { Overflow } from '../saga/worker/index.js';
-import type { Pace } from './pace.js';
+import type { Pace, PacedCall } from './pace.js';
 
 /** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */
 const PATIENCE_MS = 1_000;
@@ -30,8 +30,7 @@ export interface PacedService extends Service {
   readonly limit?: Limit;
 }
 
-interface Call {
-  readonly key: string;
+interface Call extends PacedCall {
   /** What messages call it. */
   readonly label: string;
   readonly send: () => Promise<ServiceResponse>;
@@ -52,20 +51,22 @@ export async function callAtPace(
   const { signal, canOverflow, timeoutMs = 0 } = attempt;
   const waitMs = timeoutMs * WAITING_SHARE;
   if (taskQueue === limit.overflowQueue) return callInTurn(limit.pace, attempt, call, waitMs);
-  const hasTurn =
+  const { key } = call;
+  const hasTurn = await limit.pace.takeTurn(
     canOverflow || isLocal
-      ? await limit.pace.takeTurn('new', signal, Math.min(PATIENCE_MS, waitMs))
-      : await limit.pace.takeTurn('cannot-queue', signal, waitMs);
+      ? { key, signal, place: 'canQueue', patienceMs: Math.min(PATIENCE_MS, waitMs) }
+      : { key, signal, place: 'cannotQueue', patienceMs: waitMs },
+  );
   const response = hasTurn ? await sendAndReport(limit.pace, call) : undefined;
   if (response !== undefined && response.status !== 429) return response;
   const message = messageOf(call, response);
   if (!canOverflow) throw retried(attempt, message, response?.retryAfterMs);
-  throw overflowed(limit, message, response && delayAfter(response));
+  throw overflowed(limit, key, message, response && delayAfter(response));
 }
 
 /**
- * For a task of the overflow queue, whose poll has taken the first turn. It repeats the call within the attempt,
- * because Temporal's retry would go to the back of the queue.
+ * For a task of the overflow queue. It repeats the call within the attempt, because Temporal's retry would go to the
+ * back of the queue.
  */
 async function callInTurn(
   pace: Pace,
@@ -75,22 +76,29 @@ async function callInTurn(
 ): Promise<ServiceResponse> {
   const { signal } = attempt;
   const endMs = performance.now() + waitMs;
-  for (;;) {
-    const response = await sendAndReport(pace, call);
+  const takeTurn = (): Promise<boolean> =>
+    pace.takeTurn({
+      key: call.key,
+      signal,
+      place: 'queued',
+      patienceMs: endMs - performance.now(),
+    });
+  let response: ServiceResponse | undefined;
+  while (await takeTurn()) {
+    response = await sendAndReport(pace, call);
     if (response.status !== 429) return response;
     const delayMs = delayAfter(response);
-    const leftMs = endMs - performance.now() - delayMs;
-    if (leftMs > 0) await sleep(delayMs, undefined, { signal });
-    if (leftMs > 0 && (await pace.takeTurn('cannot-queue', signal, leftMs))) continue;
-    throw retried(attempt, messageOf(call, response), response.retryAfterMs);
+    if (performance.now() + delayMs >= endMs) break;
+    await sleep(delayMs, undefined, { signal });
   }
+  throw retried(attempt, messageOf(call, response), response?.retryAfterMs);
 }
 
-async function sendAndReport(pace: Pace, { key, send }: Call): Promise<ServiceResponse> {
+async function sendAndReport(pace: Pace, call: Call): Promise<ServiceResponse> {
   const sentMs = performance.now();
-  const response = await send();
-  if (response.status === 429) pace.slowDown(key, sentMs);
-  else if (response.status < 300 || isDefiniteError(response)) pace.speedUp(key);
+  const response = await call.send();
+  if (response.status === 429) pace.slowDown(call, sentMs);
+  else if (response.status < 300 || isDefiniteError(response)) pace.speedUp(call);
   return response;
 }
 
@@ -112,11 +120,16 @@ function retried(attempt: StepAttempt, message: string, retryAfterMs = NaN): Err
 }
 
 /** Ends this activity, so that the workflow schedules the step in the overflow queue. */
-function overflowed({ pace, overflowQueue }: Limit, message: string, delayMs = 0): Error {
+function overflowed(
+  { pace, overflowQueue }: Limit,
+  key: string,
+  message: string,
+  delayMs = 0,
+): Error {
   const overflow: Overflow = {
     taskQueue: overflowQueue,
     delayMs,
-    stalledMs: Math.round(pace.stalledMs()),
+    stalledMs: Math.round(pace.stalledMs(key)),
     earlierAttempts: activityInfo().attempt - 1,
   };
   return ApplicationFailure.create({

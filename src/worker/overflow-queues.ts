@@ -55,7 +55,7 @@ function pacedSlots(pace: Pace): CustomSlotSupplier<ActivitySlotInfo> {
     type: 'custom',
     async reserveSlot(_context, signal) {
       while (running >= SLOTS) await once(events, 'released', { signal });
-      await pace.takeTurn('queued', signal);
+      await pace.takePollTurn(signal);
       return {};
     },
     tryReserveSlot: () => null,

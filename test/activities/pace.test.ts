@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { mock } from 'node:test';
 import { createPace } from '../../src/activities/pace.js';
-import type { Lane, Pace } from '../../src/activities/pace.js';
+import type { Pace, Turn } from '../../src/activities/pace.js';
 
 describe('the pace of the calls to a service', () => {
   let nowMs: number;
@@ -19,20 +19,38 @@ describe('the pace of the calls to a service', () => {
     mock.restoreAll();
   });
 
-  const limit = (key: string) => pace.slowDown(key, (nowMs += 1));
+  const limit = (key: string, times = 1) => {
+    for (let n = 0; n < times; n += 1) pace.slowDown({ key }, (nowMs += 1));
+  };
   const limitMany = (count: number) => {
     for (let n = 0; n < count; n += 1) limit(`order ${n}`);
   };
+  const turn = (change: Partial<Turn> = {}) =>
+    pace.takeTurn({
+      key: 'new',
+      place: 'canQueue',
+      signal: ending.signal,
+      patienceMs: 60_000,
+      ...change,
+    });
 
   /** How many of many calls the worker lets wait for a second or less. That is about its rate. */
   async function admitted(): Promise<number> {
     const leaving = new AbortController();
     setMaxListeners(0, leaving.signal);
     const turns = Array.from({ length: 300 }, () =>
-      pace.takeTurn('new', leaving.signal, 1_000).catch(() => true),
+      turn({ signal: leaving.signal, patienceMs: 1_000 }).catch(() => true),
     );
     leaving.abort();
     return (await Promise.all(turns)).filter(Boolean).length;
+  }
+
+  async function orderOf(turns: Record<string, Promise<unknown>>): Promise<string[]> {
+    const served: string[] = [];
+    await Promise.all(
+      Object.entries(turns).map(([name, one]) => one.then(() => served.push(name))),
+    );
+    return served;
   }
 
   it('holds up no call before the first 429', async () => {
@@ -44,7 +62,7 @@ describe('the pace of the calls to a service', () => {
     const first = await admitted();
     limitMany(12);
     const slowed = await admitted();
-    for (let n = 0; n < 20; n += 1) pace.speedUp('any');
+    for (let n = 0; n < 20; n += 1) pace.speedUp({ key: 'any' });
 
     assert.ok(first < 30 && slowed < 6, `${first}, ${slowed}`);
     assert.ok((await admitted()) > slowed);
@@ -53,20 +71,15 @@ describe('the pace of the calls to a service', () => {
   it('counts the calls that were in flight together once', async () => {
     const sentMs = nowMs;
     nowMs += 10;
-    for (let n = 0; n < 100; n += 1) pace.slowDown(`order ${n}`, sentMs);
+    for (let n = 0; n < 100; n += 1) pace.slowDown({ key: `order ${n}` }, sentMs);
 
     assert.ok((await admitted()) > 15);
   });
 
-  it('is not dragged down by one call that is always limited', async () => {
-    for (let n = 0; n < 100; n += 1) limit('one customer');
-
-    assert.ok((await admitted()) > 10);
-  });
-
-  it('ends 20 seconds after the last 429, however slow it was', async () => {
+  it('ends 20 seconds after the last call’s first 429, although those calls stay limited', async () => {
     limitMany(100);
     nowMs += 19_000;
+    limitMany(100);
     assert.ok((await admitted()) < 3);
     nowMs += 1_000;
     assert.equal(await admitted(), 300);
@@ -74,32 +87,48 @@ describe('the pace of the calls to a service', () => {
 
   it('serves a refund before the backlog, and the backlog before a new order', async () => {
     limit('first');
-    const served: Lane[] = [];
-    const lanes = ['new', 'new', 'queued', 'cannot-queue'] as const;
 
-    await Promise.all(
-      lanes.map((lane) => pace.takeTurn(lane, ending.signal).then(() => served.push(lane))),
-    );
+    const served = await orderOf({
+      first: turn(),
+      order: turn(),
+      backlog: pace.takePollTurn(ending.signal),
+      refund: turn({ place: 'cannotQueue' }),
+    });
 
-    assert.deepEqual(served, ['new', 'cannot-queue', 'queued', 'new']);
+    assert.deepEqual(served, ['first', 'refund', 'backlog', 'order']);
+  });
+
+  it('repeats the call with the fewest 429s first', async () => {
+    limit('often', 4);
+    limit('once');
+
+    const served = await orderOf({
+      first: turn({ key: 'often' }),
+      often: turn({ key: 'often', place: 'cannotQueue' }),
+      once: turn({ key: 'once' }),
+    });
+
+    assert.deepEqual(served, ['first', 'once', 'often']);
   });
 
   it('lets a call leave the line when its patience or its attempt ends', async () => {
     limitMany(100);
-    await pace.takeTurn('new', ending.signal);
+    await turn();
 
-    assert.equal(await pace.takeTurn('new', ending.signal, 1), false);
-    const turn = pace.takeTurn('new', ending.signal);
+    assert.equal(await turn({ patienceMs: 1 }), false);
+    const waiting = turn();
     ending.abort();
-    await assert.rejects(turn, { name: 'AbortError' });
+    await assert.rejects(waiting, { name: 'AbortError' });
   });
 
-  it('knows for how long the service has served nothing', () => {
-    limit('first');
+  it('knows for how long the service has returned only 429, to all calls or to one', () => {
+    limit('unlucky', 2);
     nowMs += 5_000;
-    limit('second');
-    assert.equal(pace.stalledMs(), 5_001);
-    pace.speedUp('second');
-    assert.equal(pace.stalledMs(), 0);
+    assert.equal(pace.stalledMs('any'), 0);
+    limit('blocked', 10);
+    pace.speedUp({ key: 'refund', isCompensation: true });
+    assert.equal(pace.stalledMs('any'), 5_011);
+    pace.speedUp({ key: 'other' });
+    assert.deepEqual(['any', 'unlucky', 'blocked'].map(pace.stalledMs), [0, 0, 9]);
   });
 });

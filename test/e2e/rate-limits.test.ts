@@ -165,7 +165,6 @@ describe('a service at its limit', () => {
       (event) => event.activityTaskFailedEventAttributes?.failure?.applicationFailureInfo?.type,
     );
     assert.ok(failures.includes('StepLimited'));
-    for (const id of ids) assert.ok((await overflowsOf(id)).length <= 3);
   });
 
   it('ends an order that alone is limited, while others are served', async () => {
@@ -180,5 +179,28 @@ describe('a service at its limit', () => {
     });
 
     await assertRefunded(id, 'custom-unavailable');
+  });
+
+  it('confirms new orders while a step limits only its compensations', async () => {
+    let isRejecting = true;
+    let limited = 0;
+    behaviorOf = ({ name, isCompensation }) => {
+      if (name === 'label' && !isCompensation && isRejecting) return 'rejects';
+      if (name !== 'points' || !isCompensation) return 'works';
+      limited += 1;
+      return 'limits';
+    };
+    const rejected = await placeMany(8);
+    await until(() =>
+      rejected.every((id) =>
+        shop.lines.some((one) => one.orderId === id && one.kind === 'rejected'),
+      ),
+    );
+    isRejecting = false;
+    await until(() => limited > 20);
+
+    await assertAllConfirmed(await placeMany(6));
+
+    await until(() => rejected.every((id) => stripe.moneyOf(id).refunded === 3_000));
   });
 });

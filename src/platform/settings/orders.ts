@@ -133,6 +133,7 @@ export const ORDERS = {
     usedBy: ['worker'],
     description: [
       'The most activity starts and retries per second, of all workers together. Give every worker the same value.',
+      'The overflow queue of a service at its rate limit has the same cap of its own.',
       '0 is no limit. The default is 150 if TEMPORAL_ADDRESS or TEMPORAL_TLS_SERVER_NAME is at Temporal Cloud, and otherwise 0.',
     ],
   }),

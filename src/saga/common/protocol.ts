@@ -139,7 +139,7 @@ export interface Overflow {
   readonly taskQueue: string;
   /** How long the service has asked this call to wait. */
   readonly delayMs: number;
-  /** For how long the service has worked on none of the worker's calls. */
+  /** For how long the service has returned only 429, to all of the worker's calls or to this one. */
   readonly stalledMs: number;
   /** Of this activity. */
   readonly earlierAttempts: number;

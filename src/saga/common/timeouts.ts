@@ -18,9 +18,6 @@ export const ATTEMPT_OVERHEAD_MS = ROW_CHECK_MS + REPORT_MARGIN_MS;
 /** A first workflow task or attempt that comes later than this may come from a restored backup of Temporal. */
 export const RESTORED_AFTER_MS = 60_000;
 
-/** A step that a service only ever limits ends after this many deadlines. */
-export const MAX_DEADLINES = 3;
-
 /** In a day-long outage, thousands of compensations must not retry every second. */
 const MAX_BACKOFF_MS = 60_000;
 

@@ -1,14 +1,16 @@
 /** Schedules a forward step, and starts it over if a queue or a limit, and not a fault, has used up its deadline. */
 import { ActivityFailure, sleep, TimeoutFailure } from '@temporalio/workflow';
-import { allowedDelayMs, FIRST_BACKOFF_MS, MAX_DEADLINES, SAGA_FAILURES } from '../common/index.js';
+import { allowedDelayMs, FIRST_BACKOFF_MS, SAGA_FAILURES } from '../common/index.js';
 import type { Overflow, SagaStart, StepResult } from '../common/index.js';
 import { applicationFailureOf, requestedDelayMs } from './failures.js';
 import type { StepCall } from './local-step.js';
 import { aheadOfNewSagas } from './priority.js';
 import { repeated, schedule, withContext } from './schedule.js';
 
-/** Temporal ends an activity up to a tenth of its deadline early, so a small rest is not worth another one. */
-const LEAST_SHARE_OF_DEADLINE = 0.25;
+/** When a step ends if its service returns only 429. The manual promises three deadlines, with the time for the tasks. */
+const STALLED_DEADLINES = { least: 2.4, most: 2.7 };
+
+const MAX_LATE_STARTS = 2;
 
 /**
  * Why an activity has ended without a result:
@@ -29,10 +31,9 @@ export function scheduleStep(
 ): Promise<StepResult> {
   if (!start.isPrioritized) return schedule(first);
   if (!start.isLevel5) return scheduleBeforeLevel5(start, first);
-  /** The time in which the step was limited, and the service has worked on no other call either. */
+  const firstMs = Date.now();
+  /** For how long the service has returned only 429: what a worker has last reported, and the time since. */
   let stalledMs = 0;
-  /** The time of the activities that have ended as `limited`. It ends a step that is limited while others are served. */
-  let limitedMs = 0;
   let lateStarts = 0;
   let isLastChance = false;
   return run(first);
@@ -40,27 +41,32 @@ export function scheduleStep(
   /** Only a worker names an overflow queue, and only for one activity, because it may be the last to serve that queue. */
   function run(call: StepCall, overflowQueue?: string): Promise<StepResult> {
     const begunMs = Date.now();
-    const canStartOver = lateStarts < MAX_DEADLINES - 1;
+    const canStartOver = lateStarts < MAX_LATE_STARTS;
     const canOverflow = overflowQueue === undefined;
     const options = canOverflow ? call.options : optionsIn(overflowQueue, call);
     const placed = withContext({ ...call, options }, { canStartOver, canOverflow });
     return schedule(placed, async (_failed, error) => {
-      // Workers may have been down for longer.
-      const spentMs = Math.min(Date.now() - begunMs, Number(options.scheduleToCloseTimeout));
       const overflow = overflowOf(error);
-      if (overflow !== undefined) return moveTo(overflow, call, spentMs);
+      if (overflow !== undefined) return moveTo(overflow, call, error);
       const ending = endingOf(error);
-      const hasOverflowed = !canOverflow && (ending === 'queued' || ending === 'cut-off');
-      if (ending === 'limited' || hasOverflowed) {
-        stalledMs += spentMs;
-        if (ending === 'limited') limitedMs += spentMs;
-        if (leftMs() < deadlineMs * LEAST_SHARE_OF_DEADLINE) throw error;
+      // The next worker on the main queue tells whether the service is serving calls.
+      if (ending === 'queued' || (!canOverflow && ['limited', 'cut-off'].includes(ending))) {
         return run(again(call, ending === 'queued' ? 0 : 1));
       }
-      if (ending === 'queued') return run(again(call, 0));
-      if (ending === 'late' && canStartOver) {
+      // This worker has no overflow queue for the service.
+      if (ending === 'limited') {
+        stalledMs += Date.now() - begunMs;
+        if (isGivenUp()) throw error;
+        return run(again(call, 1, atMostLeft(deadlineMs)));
+      }
+      // In an overflow queue, every attempt has had to wait.
+      if (canStartOver && (ending === 'late' || (!canOverflow && isRetryable(error)))) {
         lateStarts += 1;
-        await pause(Math.max(FIRST_BACKOFF_MS, requestedDelayMs(applicationFailureOf(error))));
+        const requestedMs = Math.max(
+          FIRST_BACKOFF_MS,
+          requestedDelayMs(applicationFailureOf(error)),
+        );
+        await pause(allowedDelayMs(requestedMs, deadlineMs));
       } else {
         if (ending === 'late' || ending === 'failed' || isLastChance) throw error;
         isLastChance = true;
@@ -69,12 +75,24 @@ export function scheduleStep(
     });
   }
 
-  async function moveTo(overflow: Overflow, call: StepCall, spentMs: number): Promise<StepResult> {
-    stalledMs = Math.min(stalledMs + spentMs, overflow.stalledMs);
-    const pausedMs = overflow.delayMs > 0 ? await pause(overflow.delayMs) : 0;
-    stalledMs += pausedMs;
-    limitedMs += pausedMs;
+  async function moveTo(overflow: Overflow, call: StepCall, error: unknown): Promise<StepResult> {
+    stalledMs = Math.min(Date.now() - firstMs, overflow.stalledMs);
+    if (isGivenUp()) throw error;
+    if (overflow.delayMs > 0) {
+      const pausedMs = Date.now();
+      await pause(allowedDelayMs(overflow.delayMs, atMostLeft(Infinity), deadlineMs));
+      stalledMs += Date.now() - pausedMs;
+    }
     return run(again(call, overflow.earlierAttempts), overflow.taskQueue);
+  }
+
+  function isGivenUp(): boolean {
+    return stalledMs >= deadlineMs * STALLED_DEADLINES.least;
+  }
+
+  function atMostLeft(timeoutMs: number): number {
+    const leftMs = Math.ceil(deadlineMs * STALLED_DEADLINES.most - stalledMs);
+    return Math.min(timeoutMs, Math.max(FIRST_BACKOFF_MS, leftMs));
   }
 
   /** The task at the head of a long queue is always about to time out. Its call must not be cut off. */
@@ -87,28 +105,19 @@ export function scheduleStep(
     };
   }
 
-  function atMostLeft(timeoutMs: number): number {
-    return Math.min(timeoutMs, Math.max(FIRST_BACKOFF_MS, leftMs()));
-  }
-
-  function leftMs(): number {
-    return MAX_DEADLINES * deadlineMs - Math.max(stalledMs, limitedMs);
-  }
-
-  async function pause(requestedMs: number): Promise<number> {
-    const delayMs = allowedDelayMs(requestedMs, leftMs(), deadlineMs);
-    await sleep(delayMs, { summary: 'Backoff' });
-    return delayMs;
-  }
-
   /** @param attempts how many of the last activity's attempts may have taken effect. It is 1 if that is not known. */
-  function again(call: StepCall, attempts: number): StepCall {
+  function again(
+    call: StepCall,
+    attempts: number,
+    scheduleToCloseTimeout = Math.max(deadlineMs, call.options.startToCloseTimeout),
+  ): StepCall {
     const earlierAttempts = (call.input.sagaStep.earlierAttempts ?? 0) + attempts;
-    const fullMs = Math.max(deadlineMs, call.options.startToCloseTimeout);
-    const options = { ...call.options, scheduleToCloseTimeout: atMostLeft(fullMs) };
+    const options = { ...call.options, scheduleToCloseTimeout };
     return withContext(repeated({ ...call, options }), { earlierAttempts });
   }
 }
+
+const pause = (delayMs: number): Promise<void> => sleep(delayMs, { summary: 'Backoff' });
 
 /** What workers of 0.3.0 can replay. */
 function scheduleBeforeLevel5(
@@ -129,6 +138,10 @@ const preferred = (start: SagaStart, call: StepCall): StepCall => ({
   ...call,
   options: { ...call.options, ...aheadOfNewSagas(start) },
 });
+
+const isRetryable = (error: unknown): boolean =>
+  error instanceof ActivityFailure &&
+  (error.cause instanceof TimeoutFailure || applicationFailureOf(error)?.nonRetryable === false);
 
 function overflowOf(error: unknown): Overflow | undefined {
   const failure = applicationFailureOf(error);

@@ -128,7 +128,9 @@ export function openWaits(
 
 /** A service that is down for longer than the step deadline does not end the wait. */
 function ignoreOutage(error: unknown): undefined {
-  const isFinal = isCancellation(error) || applicationFailureOf(error)?.nonRetryable === true;
+  const { nonRetryable, type } = applicationFailureOf(error) ?? {};
+  const isFinal =
+    isCancellation(error) || (nonRetryable === true && type !== SAGA_FAILURES.stepLimited);
   if (error instanceof ActivityFailure && !isFinal) return undefined;
   throw error;
 }
