@@ -1,11 +1,14 @@
 /**
- * Spaces out one worker's calls to one service. A call that has had a 429 repeats in a line of its own, because the limit
- * may be about its customer or its endpoint alone. Such calls then neither slow down the others nor take their turns.
+ * Spaces out one worker's calls to one service. A call that keeps getting 429 repeats in a line of its own, because the
+ * limit may be about its customer or its endpoint alone. Such calls then neither slow down the others nor take their turns.
  */
 import { createAdaptiveLine } from './adaptive-line.js';
 import type { AdaptiveLine } from './adaptive-line.js';
 
-/** Among the calls that have had no 429. */
+/** A call that has had this many 429s in a row moves to the other line. */
+const SET_ASIDE_AFTER = 3;
+
+/** In the main line. A repeat counts as one that cannot queue. */
 const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
 
 /** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
@@ -48,17 +51,18 @@ export interface Pace {
 }
 
 export function createPace(): Pace {
-  const [firstCalls, repeats] = [createAdaptiveLine(), createAdaptiveLine()];
+  const [main, aside] = [createAdaptiveLine(), createAdaptiveLine()];
   const streaks = new Map<string, Streak>();
   let ofService: Streak | undefined;
-  const lineOf = (key: string): AdaptiveLine => (streaks.has(key) ? repeats : firstCalls);
+  const countOf = (key: string): number => streaks.get(key)?.count ?? 0;
+  const lineOf = (key: string): AdaptiveLine => (countOf(key) < SET_ASIDE_AFTER ? main : aside);
 
   return {
-    takePollTurn: (signal) => firstCalls.takeTurn(PRIORITIES.queued, signal),
+    takePollTurn: (signal) => main.takeTurn(PRIORITIES.queued, signal),
     async takeTurn({ key, place, signal, patienceMs }) {
-      const streak = streaks.get(key);
-      if (streak !== undefined) return repeats.takeTurn(-streak.count, signal, patienceMs);
-      return place === 'queued' || firstCalls.takeTurn(PRIORITIES[place], signal, patienceMs);
+      if (lineOf(key) === aside) return aside.takeTurn(-countOf(key), signal, patienceMs);
+      if (streaks.has(key)) return main.takeTurn(PRIORITIES.cannotQueue, signal, patienceMs);
+      return place === 'queued' || main.takeTurn(PRIORITIES[place], signal, patienceMs);
     },
     slowDown({ key, isCompensation }, sentMs) {
       lineOf(key).slowDown(sentMs);

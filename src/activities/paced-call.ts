@@ -6,8 +6,7 @@ import { FAILURES } from '../domain/failures.js';
 import type { Service } from '../platform/config.js';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
-import type { StepAttempt } from '../saga/model/index.js';
-import type { Overflow } from '../saga/worker/index.js';
+import type { Overflow, StepAttempt } from '../saga/model/index.js';
 import type { Pace, PacedCall } from './pace.js';
 
 /** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */

@@ -76,8 +76,8 @@ describe('the pace of the calls to a service', () => {
     assert.ok((await admitted()) > 15);
   });
 
-  it('ends 20 seconds after the last call’s first 429, although those calls stay limited', async () => {
-    limitMany(100);
+  it('ends 20 seconds after the last new call’s 429, although some calls stay limited', async () => {
+    for (let round = 0; round < 3; round += 1) limitMany(100);
     nowMs += 19_000;
     limitMany(100);
     assert.ok((await admitted()) < 3);
@@ -99,16 +99,16 @@ describe('the pace of the calls to a service', () => {
   });
 
   it('repeats the call with the fewest 429s first', async () => {
-    limit('often', 4);
-    limit('once');
+    limit('often', 5);
+    limit('seldom', 3);
 
     const served = await orderOf({
       first: turn({ key: 'often' }),
       often: turn({ key: 'often', place: 'cannotQueue' }),
-      once: turn({ key: 'once' }),
+      seldom: turn({ key: 'seldom' }),
     });
 
-    assert.deepEqual(served, ['first', 'once', 'often']);
+    assert.deepEqual(served, ['first', 'seldom', 'often']);
   });
 
   it('lets a call leave the line when its patience or its attempt ends', async () => {

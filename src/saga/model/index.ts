@@ -44,3 +44,5 @@ export type {
   StepState,
   TypedSaga,
 } from '../common/index.js';
+/** @internal */
+export type { Overflow } from '../common/index.js';

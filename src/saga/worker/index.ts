@@ -28,8 +28,6 @@ import { WAIT_ROUND_SECONDS, checkWaits } from './wait-checks.js';
 export type { AttemptReport };
 export { pending } from '../common/index.js';
 export type { Pending, StepAttempt } from '../common/index.js';
-/** @internal */
-export type { Overflow } from '../common/index.js';
 export { purgeOnce } from '../client/purge.js';
 export { reconcileOnce } from '../client/recovery/reconciler.js';
 export { requireActivities, stepInterceptor };
