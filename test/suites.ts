@@ -180,6 +180,7 @@ const SUITES = {
       'e2e/upgrade/webhook-queue',
       'e2e/packages/app-from-git',
       'e2e/packages/other-projects',
+      'e2e/packages/prisma',
       'spin/',
     ],
   ],

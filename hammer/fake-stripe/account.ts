@@ -3,7 +3,7 @@ import { createDisputes } from './disputes.js';
 import type { Dispute, DisputeStatus } from './disputes.js';
 import type { Subject } from './events.js';
 import { newId } from './ids.js';
-import { METHODS } from './methods.js';
+import { createMethods } from './methods.js';
 
 export type Params = Readonly<Record<string, string | undefined>>;
 
@@ -26,7 +26,16 @@ export interface Intent {
   payment_method: string | null;
   cancellation_reason: string | null;
   last_payment_error: { type: string; code: string; decline_code?: string } | null;
-  next_action: { type: string; redirect_to_url?: { url: string; return_url: string } } | null;
+  next_action: {
+    type: string;
+    redirect_to_url?: Redirect;
+    alipay_handle_redirect?: Redirect;
+  } | null;
+}
+
+interface Redirect {
+  readonly url: string;
+  readonly return_url: string;
 }
 
 export interface Refund {
@@ -76,6 +85,9 @@ export function createAccount(world: {
 }) {
   const intents = new Map<string, Intent>();
   const tokens = new Map<string, Token>();
+  const methods = createMethods();
+  /** The intents that are `processing` because of a capture. */
+  const capturing = new Set<string>();
   const refunds: Refund[] = [];
   const refundsByIntent = new Map<string, Refund[]>();
   const disputes = createDisputes(world.emit);
@@ -155,8 +167,21 @@ export function createAccount(world: {
     return token.method;
   }
 
+  function nextActionOf(intent: Intent, returnUrl: string | undefined): Intent['next_action'] {
+    if (returnUrl === undefined) return { type: 'use_stripe_sdk' };
+    const url = world.actionUrl(intent.id);
+    if (intent.payment_method === 'pm_alipay') {
+      return {
+        type: 'alipay_handle_redirect',
+        alipay_handle_redirect: { url, return_url: returnUrl },
+      };
+    }
+    const withSecret = `${url}?payment_intent_client_secret=${intent.client_secret}`;
+    return { type: 'redirect_to_url', redirect_to_url: { url: withSecret, return_url: returnUrl } };
+  }
+
   const approve = (intent: Intent): Intent =>
-    intent.capture_method === 'manual'
+    intent.capture_method === 'manual' && !capturing.has(intent.id)
       ? move(intent, 'requires_capture', 'amount_capturable_updated')
       : move(intent, 'succeeded', 'succeeded');
 
@@ -221,6 +246,8 @@ export function createAccount(world: {
       return id;
     },
 
+    createMethod: methods.create,
+
     create(params: Params): Intent {
       requireActive();
       const amount = Number(params['amount']);
@@ -229,7 +256,7 @@ export function createAccount(world: {
       if (amount < world.minimumAmount) throw invalid('amount', 'amount_too_small');
       if (amount > MAX_AMOUNT) throw invalid('amount', 'amount_too_large');
       if (!/^[a-z]{3}$/.test(currency) || currency === 'kpw') throw invalid('currency');
-      if (method !== undefined && !(method in METHODS))
+      if (method !== undefined && methods.resultOf(method) === undefined)
         throw missing(400, 'payment_method', method);
       requireAllowed(params);
       const { customer = null, description = null } = params;
@@ -264,23 +291,22 @@ export function createAccount(world: {
       const intent = inState(id, 'requires_confirmation', 'requires_payment_method');
       const token = params['confirmation_token'];
       const ofToken = token === undefined ? undefined : useToken(token, intent);
-      intent.payment_method = params['payment_method'] ?? ofToken ?? intent.payment_method;
-      const result = METHODS[intent.payment_method ?? ''];
+      const given = params['payment_method'] ?? ofToken;
+      const method = given ?? intent.payment_method ?? '';
+      const result = methods.resultOf(method);
       if (result === undefined) throw invalid('payment_method', 'payment_intent_unexpected_state');
+      // No recording shows whether a confirm that meets an account fault counts as a use. This assumes the worse.
+      if (!methods.use(method))
+        throw new ApiError(400, 'This PaymentMethod was used before, and may not be used again.');
+      intent.payment_method = method;
       if (fault !== undefined) decline(intent, { type: 'invalid_request_error', code: fault });
       requireActive();
       if (result === 'pays') return approve(intent);
       if (result === 'processing') return move(intent, result, result);
       if (result === 'requires_action') {
-        const returnUrl = params['return_url'];
-        move(intent, result, result).next_action =
-          // A token sets `use_stripe_sdk`.
-          returnUrl === undefined || token !== undefined
-            ? { type: 'use_stripe_sdk' }
-            : {
-                type: 'redirect_to_url',
-                redirect_to_url: { url: world.actionUrl(id), return_url: returnUrl },
-              };
+        // A token sets `use_stripe_sdk`.
+        const returnUrl = token === undefined ? params['return_url'] : undefined;
+        move(intent, result, result).next_action = nextActionOf(intent, returnUrl);
         return intent;
       }
       const error = { type: 'card_error', code: 'card_declined', decline_code: result };
@@ -288,12 +314,23 @@ export function createAccount(world: {
       throw new ApiError(402, 'Your card was declined.', { ...error, payment_intent: intent });
     },
 
-    capture: (id: string): Intent =>
-      move(inState(id, 'requires_capture'), 'succeeded', 'succeeded'),
+    capture(id: string): Intent {
+      const intent = inState(id, 'requires_capture');
+      if (intent.payment_method !== 'pm_slow_capture')
+        return move(intent, 'succeeded', 'succeeded');
+      capturing.add(id);
+      return move(intent, 'processing', 'processing');
+    },
 
     cancel(id: string, reason: string | null = null): Intent {
       const open = ['payment_method', 'confirmation', 'action', 'capture'];
-      const intent = inState(id, ...open.map((need) => `requires_${need}`));
+      // Stripe's errors list `processing` too, but a bank debit that is under way cannot be stopped.
+      const isDebit = methods.resultOf(intentOf(id).payment_method ?? '') === 'processing';
+      const intent = inState(
+        id,
+        ...open.map((need) => `requires_${need}`),
+        ...(isDebit ? [] : ['processing']),
+      );
       intent.cancellation_reason = reason;
       return move(intent, 'canceled', 'canceled');
     },

@@ -15,7 +15,14 @@ export const READS = [
 ] as const;
 
 export type Operation =
-  (typeof READS)[number] | 'create' | 'confirm' | 'capture' | 'cancel' | 'refund' | 'create-token';
+  | (typeof READS)[number]
+  | 'create'
+  | 'confirm'
+  | 'capture'
+  | 'cancel'
+  | 'refund'
+  | 'create-token'
+  | 'create-method';
 
 export const FAULTS = [
   /** 429. Nothing happens, and nothing is stored under the key. */

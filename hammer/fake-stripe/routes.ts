@@ -18,6 +18,7 @@ const ACCEPTED: Readonly<Partial<Record<Operation, string>>> = {
   search: 'query limit',
   confirm: 'return_url payment_method off_session confirmation_token',
   'create-token': 'payment_method',
+  'create-method': 'type card',
   cancel: 'cancellation_reason',
   refund: 'payment_intent amount metadata reason',
   'list-refunds': `${PAGING} payment_intent`,
@@ -49,6 +50,7 @@ export function routeOf(
       'create-token',
       () => ({ id: account.createToken(params['payment_method'] ?? '') }),
     ],
+    'POST /v1/payment_methods': ['create-method', () => ({ id: account.createMethod() })],
     'POST /v1/refunds': ['refund', () => account.refund(params)],
     'GET /v1/refunds': [
       'list-refunds',

@@ -17,6 +17,9 @@
  * | pm_card_visa_chargeDeclined[InsufficientFunds], pm_declined | declined                                       |
  * | pm_card_authenticationRequired, pm_requires_action        | `requires_action` until `account.settle`         |
  * | pm_processing                                             | `processing` until `account.settle`; no cancel   |
+ * | pm_slow_capture                                           | its capture is `processing` until `account.settle` |
+ * | pm_alipay                                                 | `alipay_handle_redirect` until `account.settle`  |
+ * | the result of `account.createMethod()`                    | pays, and can be confirmed only once             |
  * | pm_usBankAccount_success                                  | the same, if the intent allows that type         |
  * | pm_card_createDispute[Inquiry]                            | pays, and is disputed at once                    |
  * | pm_card_pendingRefund                                     | refunds are pending until `account.settleRefund` |

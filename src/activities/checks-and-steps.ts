@@ -5,8 +5,9 @@ import type { ShopStepKind } from '../domain/added-steps.js';
 import { FAILURES } from '../domain/failures.js';
 import type { Order } from '../domain/order.js';
 import { SHOP_FIELD_FLAWS } from '../platform/downstream/details.js';
-import { shopStepBody } from '../platform/downstream/meaning.js';
+import type { Body } from '../platform/downstream/response.js';
 import type { ShopService, ShopServices } from '../platform/downstream/shop-services.js';
+import { flawOfVerdict } from '../platform/downstream/verdict.js';
 import type { StepAttempt, StepRecord } from '../saga/model/index.js';
 import { postCompensation, postStep } from './downstream.js';
 import type { Keyed } from './downstream.js';
@@ -68,13 +69,13 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
   ): Promise<object> {
     const { amountMinor: amount, currency, items } = input;
     const service = serviceOf(kind, name);
-    const { isDone, isPending } = shopStepBody(key);
+    const isPending = (body: Body): boolean => body['stepKey'] === key;
     const result = await postStep(service, attempt, {
       path: service.path,
       label: plannedNameOf(kind, name),
       key,
       body: { orderId, amount, currency, items, userId, reference, metadata },
-      isDone,
+      flawOf: (response) => flawOfVerdict(kind, key, response),
       ...(kind === 'custom' && { isPending, waitFields: ['details'] }),
       rejections: { [ORDER_REJECTED]: FAILURES.orderRejected },
       flaws: SHOP_FIELD_FLAWS,

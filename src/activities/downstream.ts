@@ -45,23 +45,35 @@ interface KeyedPost {
   readonly flaws?: Readonly<Record<string, FlawOf>>;
 }
 
+type SuccessCheck =
+  | {
+      /** Checks the body of a response that `isApplied`. */
+      readonly isDone: (body: Body) => boolean;
+      /** What it checks, for the error. */
+      readonly needs?: string;
+    }
+  | {
+      /** Why a 2xx is no success, or undefined if it is one. */
+      readonly flawOf: (response: ServiceResponse) => string | undefined;
+    };
+
 /**
  * Makes a forward call.
  *
- * @param call `isDone` checks the body of a success, and `isPending` that of a 202. `rejections` maps the service's
+ * @param call `isPending` checks the body of a 202. `rejections` maps the service's
  *   problem types to failure types. `olderBody` is sent to a service that rejects `body` as malformed, as the payment
  *   service of 0.1.0 does with a `description`. `waitFields` are details that a 202 reports only for the wait.
  */
 export async function postStep(
   service: PacedService,
   attempt: StepAttempt,
-  call: KeyedPost & {
-    readonly isDone: (body: Body) => boolean;
-    readonly isPending?: (body: Body) => boolean;
-    readonly olderBody?: Body | undefined;
-    readonly waitFields?: readonly string[];
-    readonly rejections?: Readonly<Record<string, string>>;
-  },
+  call: KeyedPost &
+    SuccessCheck & {
+      readonly isPending?: (body: Body) => boolean;
+      readonly olderBody?: Body | undefined;
+      readonly waitFields?: readonly string[];
+      readonly rejections?: Readonly<Record<string, string>>;
+    },
 ): Promise<Facts | Pending> {
   const response = await post(service, call, attempt);
   const { body = {} } = response;
@@ -71,10 +83,12 @@ export async function postStep(
     ...(Object.fromEntries(cleared) as Facts),
     ...reportedIn(body, call, attempt),
   });
-  if (isApplied(response, call) && call.isDone(body)) return reported();
+  const isSuccess = response.status < 300;
+  const flaw = isSuccess ? flawOfSuccess(response, call) : undefined;
+  if (isSuccess && flaw === undefined) return reported();
   if (isAccepted(response) && call.isPending?.(body))
     return pending(reportedIn(body, call, attempt));
-  if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt);
+  if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt, flaw);
   if (response.status === 400 && call.olderBody !== undefined) {
     log.warn(`${describe(call, response)}. Sending it without its newer fields.`, {
       key: call.key,
@@ -98,6 +112,18 @@ export async function postStep(
   });
 }
 
+function flawOfSuccess(
+  response: ServiceResponse,
+  call: KeyedPost & SuccessCheck,
+): string | undefined {
+  if ('flawOf' in call) return call.flawOf(response);
+  const { status, body = {}, flaw } = response;
+  if (!call.isDone(body)) return flaw ?? `it lacks ${call.needs ?? 'a field of the contract'}`;
+  if (isApplied(response, call)) return undefined;
+  if (status !== 200 && status !== 203) return flaw ?? 'a success has the status 200 or 201';
+  return flaw ?? 'it does not name the key or the order, or reports another state than success';
+}
+
 /** Makes a compensating call. @param call `outcome` is what the service returns if this call takes effect. */
 export async function postCompensation(
   service: PacedService,
@@ -108,7 +134,10 @@ export async function postCompensation(
   if (isDefiniteError(response)) throw unexpected(FAILURES.undoRefused, call, response);
   const repeated = `already-${call.outcome}`;
   const outcome = [call.outcome, repeated, 'voided'].find((one) => one === outcomeOf(response));
-  if (outcome === undefined) throw unknownOutcome(call, response, attempt);
+  if (outcome === undefined) {
+    const flaw = response.flaw ?? `its "outcome" is not ${call.outcome}, ${repeated} or voided`;
+    throw unknownOutcome(call, response, attempt, flaw);
+  }
   if (outcome === repeated)
     log.info(`${call.name} skipped (already compensated)`, { key: call.key });
   return { ...reportedIn(response.body ?? {}, call, attempt), outcome };
@@ -150,11 +179,18 @@ function post(
 const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>
   `${label} returned ${summaryOf(response)}`;
 
-/** The call may have taken effect, so it is retried under the same key. */
-function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: StepAttempt): Error {
+/** The call may have taken effect, so it is retried under the same key. @param flaw of the body, if the status is 2xx. */
+function unknownOutcome(
+  call: KeyedPost,
+  response: ServiceResponse,
+  attempt: StepAttempt,
+  flaw = '',
+): Error {
   const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
   const why =
-    response.status < 300 ? ' with a body that does not confirm the call' : causeOf(response);
+    response.status < 300
+      ? ` with a body that does not confirm the call: ${flaw}`
+      : causeOf(response);
   const capture = partialCaptureIn(response.body);
   return ApplicationFailure.create({
     type: FAILURES.stepUnknown,
@@ -165,7 +201,10 @@ function unknownOutcome(call: KeyedPost, response: ServiceResponse, attempt: Ste
 }
 
 /** Such as " (payment_unreadable: the provider has charged $20.00)". */
-function causeOf({ body = {} }: ServiceResponse): string {
+function causeOf({ status, problem, body = {} }: ServiceResponse): string {
+  // A framework's own error may quote the order, so the message does not.
+  if (status >= 400 && status < 500 && problem === undefined)
+    return '. "npx order-saga conformance" shows the body';
   const { failureCode } = factsOf(body);
   if (failureCode === undefined) return '';
   const capture = partialCaptureIn(body);

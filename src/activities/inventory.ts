@@ -18,6 +18,7 @@ export function inventoryActivities(inventory: Service) {
         body: { orderId, items },
         // The response may omit the key, but must not name another one.
         isDone: (body) => (body['reservationKey'] ?? key) === key,
+        needs: 'the "reservationKey" of the call',
         rejections: { 'out-of-stock': FAILURES.outOfStock },
       }),
 
@@ -32,6 +33,7 @@ export function inventoryActivities(inventory: Service) {
           key,
           body: { orderId, items },
           isDone: (body) => (body['returnKey'] ?? key) === key,
+          needs: 'the "returnKey" of the call',
         });
       }
       return postCompensation(inventory, attempt, {

@@ -27,6 +27,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
         body: { ...body, description },
         olderBody: description === undefined ? undefined : body,
         isDone: (result) => result['chargeKey'] === key && result['amount'] === amount,
+        needs: 'the "chargeKey" and "amount" of the call',
         isPending: (result) => hasPending && result['chargeKey'] === key,
         rejections: DECLINE,
       });
@@ -39,6 +40,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
         key,
         body: { orderId },
         isDone: (body) => body['chargeKey'] === chargeKey,
+        needs: 'the "chargeKey" of the call',
         rejections: DECLINE,
       }),
 
@@ -59,6 +61,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
         key: refund.key,
         body: { orderId: refund.orderId, amount: refund.amountMinor },
         isDone: (body) => body['refundKey'] === refund.key && body['amount'] === refund.amountMinor,
+        needs: 'the "refundKey" and "amount" of the call',
         isPending: (body) => body['refundKey'] === refund.key,
         rejections: { 'refund-failed': FAILURES.refundFailed },
       }),

@@ -64,7 +64,7 @@ function stripeRows(
     ['Stripe', env['PAYMENT_URL'] === undefined ? mode : 'through the service at PAYMENT_URL'],
     [
       'Stripe webhooks',
-      stripe.webhookSecret === undefined
+      stripe.webhookSecrets === undefined
         ? 'off: STRIPE_WEBHOOK_SECRET is not set, so pending payments are polled'
         : `${api}/stripe/webhook`,
     ],

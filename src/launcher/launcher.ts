@@ -5,6 +5,7 @@ import { servicesToStart } from './bundled-services.js';
 import type { LaunchPlan } from './bundled-services.js';
 import { resolvedFolder } from './data-folder.js';
 import { stackSettings } from './environment.js';
+import { fullDiskUnder, watchDisk } from './full-disk.js';
 import { greeting, alreadyRunning } from './greeting.js';
 import type { LaunchOptions } from './launch-options.js';
 import { runningLauncher, releaseLock, takeLock } from './launcher-lock.js';
@@ -48,6 +49,8 @@ async function lockFolder(dataDir: string): Promise<boolean> {
     return await takeLock(dataDir);
   } catch (cause) {
     const reason = reasonOf(cause);
+    const fullDisk = await fullDiskUnder(dataDir);
+    if (fullDisk !== undefined) throw new Error(`${fullDisk} Free some space there.`, { cause });
     throw new Error(
       `DATA_DIR is ${dataDir}, which is not writable (${reason}). Set it to another folder.`,
       { cause },
@@ -79,6 +82,7 @@ async function run(settings: LaunchPlan, options: LaunchOptions): Promise<number
   // After a failed start, the supervisors must not restart the processes that are being stopped.
   const stopping = AbortSignal.any([signal, failed.signal]);
   const stack = openStack(settings, stopping, say);
+  const stopWatching = await watchDisk(settings.dataDir, say);
   let exitCode = 0;
   try {
     say('Starting Postgres, Temporal, the services and the API …');
@@ -88,9 +92,12 @@ async function run(settings: LaunchPlan, options: LaunchOptions): Promise<number
   } catch (error) {
     if (!signal.aborted) {
       say(reasonOf(error));
+      const fullDisk = await fullDiskUnder(settings.dataDir);
+      if (fullDisk !== undefined) say(fullDisk);
       exitCode = 1;
     }
   }
+  stopWatching();
   failed.abort();
   await stack.stop();
   await removeStack(settings.dataDir);

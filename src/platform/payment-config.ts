@@ -42,8 +42,14 @@ export function readPaymentConfig(
   if (isStripe && secretKey !== undefined && !/^[sr]k_(?:test|live)_/.test(secretKey)) {
     reject('STRIPE_SECRET_KEY must begin with sk_test_, sk_live_ or rk_, and have no quotes.');
   }
-  if (isStripe && webhookSecret?.startsWith('whsec_') === false) {
-    reject('STRIPE_WEBHOOK_SECRET must begin with whsec_, and have no quotes.');
+  const webhookSecrets = webhookSecret?.split(/[\s,]+/).filter((one) => one !== '');
+  const areSigningSecrets =
+    webhookSecrets?.length !== 0 &&
+    webhookSecrets?.every((one) => /^whsec_[^;"']*$/.test(one)) !== false;
+  if (isStripe && !areSigningSecrets) {
+    reject(
+      'STRIPE_WEBHOOK_SECRET must begin with whsec_, and have no quotes. Separate several secrets with commas.',
+    );
   }
   const isLive = isStripe && isLiveKey(secretKey);
   for (const [name, pairs] of Object.entries(credentials)) {
@@ -53,7 +59,7 @@ export function readPaymentConfig(
   return {
     ...values,
     capabilities,
-    stripe: { secretKey, webhookSecret, apiUrl },
+    stripe: { secretKey, webhookSecrets, apiUrl },
     /** Whether real money moves. */
     isLive,
   };

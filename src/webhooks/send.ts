@@ -13,6 +13,7 @@ import type { TargetPolicy } from './targets.js';
 
 const TIMEOUT_MS = 15_000;
 const MAX_HEADER_BYTES = 1024 * 1024;
+const MAX_BODY_BYTES = 1024 * 1024;
 
 /** How much of a failed attempt's response is kept, and how long it is awaited. */
 const RESPONSE_CHARACTERS = 1_000;
@@ -39,7 +40,7 @@ export interface SendOptions extends TargetPolicy {
   readonly timeoutMs?: number;
 }
 
-/** Posts a signed message. It follows no redirect, and does not read the body of a 2xx response. */
+/** Posts a signed message. It follows no redirect. */
 export async function send(
   target: string,
   message: Request,
@@ -60,7 +61,7 @@ export async function send(
     const response = await post(url, message, { signal, lookup });
     const { statusCode = 0, headers } = response;
     if (statusCode >= 200 && statusCode < 300) {
-      response.destroy();
+      await readToEnd(response);
       return { statusCode, error: null };
     }
     return {
@@ -86,6 +87,16 @@ export const fixedLookup =
   };
 
 const noResponse = (error: string): Attempt => ({ statusCode: null, error });
+
+/** A receiver may send its status first, and stop its work if the connection closes. The request's timeout still applies. */
+async function readToEnd(response: http.IncomingMessage): Promise<void> {
+  let bytes = 0;
+  response.on('data', (chunk: Buffer) => {
+    bytes += chunk.length;
+    if (bytes > MAX_BODY_BYTES) response.destroy();
+  });
+  await new Promise((resolve) => finished(response, resolve));
+}
 
 async function startOf(response: http.IncomingMessage, { credentials }: Request): Promise<string> {
   let bytes = Buffer.alloc(0);

@@ -44,6 +44,28 @@ describe('redaction', () => {
   });
   after(() => api.stop());
 
+  it('takes PHP’s empty array for no body, unlike a refund', async () => {
+    const post = (action: string, payload: unknown[]) =>
+      api.inject({
+        method: 'POST',
+        url: `/orders/ORD-${'0'.repeat(32)}/${action}`,
+        headers: { ...as('token-a'), 'idempotency-key': 'php' },
+        payload,
+      });
+
+    const responses = [
+      await post('redact', []),
+      await post('cancel', []),
+      await post('refunds', []),
+      await post('cancel', [1]),
+    ];
+
+    assert.deepEqual(
+      responses.map(({ status }) => status),
+      [404, 404, 400, 400],
+    );
+  });
+
   /** The tables that have the mark anywhere, as text or as bytes. */
   async function tablesWithMark(): Promise<string[]> {
     const { rows } = await sql(

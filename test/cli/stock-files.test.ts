@@ -67,6 +67,38 @@ describe('order-saga stock, with counts and files,', () => {
     assert.match(ran.err, /line 3/);
   });
 
+  it('skips and counts the rows of an export that have no count', async () => {
+    const file = 'sku,store_view,qty\nTEE,,\nTEE-S,,4\nTEE-S,de,\nTEE-M,,parent';
+
+    const [imported, json] = [
+      await load(file, '--available-column', 'qty'),
+      await load(file, '--available-column', 'qty', '--json'),
+    ];
+
+    assert.match(imported.out, /^Imported: 1 new, .*, 3 skipped without a count\.$/m);
+    assert.equal(jsonOf(json)['skipped'], 3);
+    assert.deepEqual(await available(), { 'TEE-S': 4 });
+  });
+
+  it('rejects a row without a count in a plain file, and an export without any', async () => {
+    assert.match((await load('sku,available\nA,\nB,1')).err, /line 2/);
+    assert.match(
+      (await load('sku,qty\nA,\nB,', '--available-column', 'qty')).err,
+      /qty has no count/,
+    );
+  });
+
+  it('warns if a comma in a name may have moved the count', async () => {
+    const header = 'sku,name,available,note\n';
+    for (const rest of ['', '\nMUG,Mug,3,', '\nMUG,Mug,3,red']) {
+      const { exitCode, err } = await load(`${header}SET-6,Plates, 6,40,${rest}`);
+
+      assert.equal(exitCode, 0);
+      assert.match(err, /line 2 \("SET-6"\): available is read as 6, .* If you meant 40/);
+    }
+    assert.doesNotMatch((await load(`${header}SET-6,Plates,6,40,\nMUG,Mug,3,41,`)).err, /line/);
+  });
+
   it('warns if the end of a count has become the SKU', async () => {
     assert.match((await load('available,sku,name\n1,000,B')).err, /line 2.*If you meant 1,000/);
   });

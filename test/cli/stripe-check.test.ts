@@ -26,7 +26,7 @@ describe('order-saga stripe-check', () => {
   it('passes on a sandbox that behaves as documented, and leaves no money', async () => {
     const { code, output } = await check(stripe.secretKey, '--browser');
 
-    assert.match(output, /^21 passed, 0 failed, 7 to look at$/m, output);
+    assert.match(output, /^24 passed, 0 failed, 7 to look at$/m, output);
     assert.equal(code, 0);
     assert.ok(stripe.requests.some(({ params }) => 'confirmation_token' in params));
     const kept = stripe.account

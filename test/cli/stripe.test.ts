@@ -108,12 +108,19 @@ describe('the command line, with Stripe and manual capture', () => {
     await explained(orderId);
   });
 
-  it('prints a redirect if the order has a return URL', async () => {
+  it('prints a redirect, unless its URL contains the client secret', async () => {
     const returnUrl = ['--return-url', 'https://shop.example/done'];
 
-    const { out } = await submit('pm_card_authenticationRequired', 'DEFAULT', ...returnUrl);
+    const { out } = await submit('pm_alipay', 'DEFAULT', ...returnUrl);
+    const card = await submit('pm_card_authenticationRequired', 'DEFAULT', ...returnUrl);
+    const orderId = orderIdOf(card);
+    const status = await run('status', orderId);
 
     assert.ok(out.includes(`Send the customer to:\n    ${stripe.url}/authenticate/`), out);
+    for (const text of [card.out, status.out]) {
+      assert.ok(!text.includes(stripe.intentOf(orderId).client_secret), text);
+      assert.match(text, /--json \| jq -r \.nextAction\.url/);
+    }
   });
 
   it('exits with 3 for a refund that a dispute rules out, and shows why', async () => {

@@ -108,7 +108,8 @@ describe('an order that waits', () => {
       PAYMENT_PROVIDER: 'stripe',
       STRIPE_SECRET_KEY: stripe.secretKey,
       STRIPE_API_URL: stripe.url,
-      STRIPE_WEBHOOK_SECRET: SECRET,
+      // As during a rotation.
+      STRIPE_WEBHOOK_SECRET: `whsec_old, ${SECRET}`,
       SPLIT_ROLES: 'off',
       ORDER_STEP_WAIT_SECONDS: String(WAIT_SECONDS),
     });

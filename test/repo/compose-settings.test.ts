@@ -117,7 +117,7 @@ describe('the services of docker-compose.yml', () => {
     const { provider, stripe: keys } = configOf('payment', test).payments;
 
     assert.deepEqual([provider, keys.secretKey], ['stripe', 'sk_test_1']);
-    assert.equal(configOf('api', test).payments.stripe.webhookSecret, 'whsec_1');
+    assert.deepEqual(configOf('api', test).payments.stripe.webhookSecrets, ['whsec_1']);
     assert.equal(configOf('api', test).orderDefaults, false);
     const live = { ...stripe, STRIPE_SECRET_KEY: 'sk_live_1' };
     assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import pg from 'pg';
 import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
 import type { BoundSaga } from '../../src/saga/client/index.js';
@@ -36,6 +37,7 @@ describe('a saga among other code', () => {
   async function assertRefused(other: BoundSaga<Tour>, more?: object): Promise<void> {
     const { status, problem, body } = await send(other, more);
     assert.deepEqual([status, problem], [409, 'idempotency-key-reused']);
+    assert.match(body, /was renamed, keep its `scope`/);
     assert.match(body, /Give each saga its own `scope`/);
   }
 
@@ -53,6 +55,22 @@ describe('a saga among other code', () => {
       }
     }
   }
+
+  it('keeps its keys if it is renamed as the manual says', async () => {
+    const first = await send(rig.tours);
+    const manual = await readFile(new URL('../../docs/library.md', import.meta.url), 'utf8');
+    const recipe = /### Rename a saga[^]*?```sql([^]*?)```/.exec(manual)![1]!;
+    const rename = (from: string, to: string) =>
+      rig.pool.query(recipe.replaceAll('bookTrip', from).replaceAll('bookJourney', to));
+    const renamed = bindSaga(staySaga, { ...place(), workflowIdPrefix: 'bookTour-' });
+    await assertRefused(renamed);
+
+    await rename('bookTour', 'bookStay');
+    const [repeat, saga] = [await send(renamed), await renamed.read('me', first.id!)];
+    await rename('bookStay', 'bookTour');
+
+    assert.deepEqual([repeat.status, repeat.body, saga?.status], [201, first.body, 'confirmed']);
+  });
 
   it('keeps a key that has no workflow yet from a saga with the same prefix and another table', async () => {
     const aroundRecord = (take: () => Promise<unknown>) => take().then(() => assert.fail('crash'));

@@ -40,10 +40,30 @@ describe('a webhook request', () => {
     assert.equal(receiver.received.length, 1);
   });
 
-  it('does not wait for the body of the response', async () => {
-    const { error } = await sendTo((response) => response.writeHead(200).write('never ends'));
+  it('lets a receiver finish its response after the status', async () => {
+    let isCutOff: boolean | undefined;
+    const { error } = await sendTo((response) => {
+      response.writeHead(200).flushHeaders();
+      setTimeout(() => {
+        isCutOff = response.destroyed;
+        response.end();
+      }, 600);
+    });
 
-    assert.equal(error, null);
+    assert.deepEqual([error, isCutOff], [null, false]);
+  });
+
+  it('counts a 200 whose body outlasts the timeout or the size limit', async () => {
+    const endless = await sendTo((response) => response.writeHead(200).write('never ends'), {
+      timeoutMs: 2_000,
+    });
+    receiver.close();
+    const large = await sendTo(
+      (response) => response.writeHead(200).write(Buffer.alloc(2_000_000)),
+      { timeoutMs: 600_000 },
+    );
+
+    assert.deepEqual([endless.error, large.error], [null, null]);
   });
 
   it('succeeds on a 200 whose headers are large or malformed', async () => {

@@ -5,7 +5,7 @@ import { pendingResponse } from '../../orders/responses.js';
 import { createOrderNotes } from '../../orders/store/order-notes.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { isEngineUnavailable } from '../../saga/client/index.js';
@@ -59,7 +59,7 @@ export function addOrderCancelRoute(app: HttpApp, context: RouteContext): void {
         problems: ['card-data-refused', 'not-found', 'order-not-cancellable', 'engine-unavailable'],
       },
       onRequest: allowEmptyBody,
-      preValidation: rejectCardData(),
+      preValidation: [emptyArrayAsNoBody, rejectCardData()],
     },
     async (request, reply) => {
       const row = await readOrder(request, request.params.orderId);

@@ -3,7 +3,7 @@ import { documentOfRow } from '../../orders/documents.js';
 import { createRedaction } from '../../orders/store/redaction.js';
 import { limitsOf } from '../../platform/config.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { API_PROBLEMS } from '../problems.js';
@@ -34,6 +34,7 @@ export function addOrderRedactionRoute(app: HttpApp, context: RouteContext): voi
         problems: ['not-found', 'order-not-finished'],
       },
       onRequest: allowEmptyBody,
+      preValidation: emptyArrayAsNoBody,
     },
     async (request) => {
       const { tenant, id: orderId } = await readOrder(request, request.params.orderId);

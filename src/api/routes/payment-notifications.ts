@@ -47,8 +47,9 @@ export function addPaymentNotificationRoutes(app: HttpApp, context: RouteContext
     },
   );
 
-  const secret = config.payments.stripe.webhookSecret;
-  if (secret !== undefined) void app.register((scope) => addStripeWebhook(scope, secret, context));
+  const secrets = config.payments.stripe.webhookSecrets;
+  if (secrets !== undefined)
+    void app.register((scope) => addStripeWebhook(scope, secrets, context));
 }
 
 /**
@@ -88,7 +89,7 @@ const fieldsOf = (value: unknown): Body => Object(value) as Body;
 
 async function addStripeWebhook(
   app: FastifyInstance,
-  secret: string,
+  secrets: readonly string[],
   context: RouteContext,
 ): Promise<void> {
   const { webhooks } = (await import('stripe')).default;
@@ -106,24 +107,26 @@ async function addStripeWebhook(
   });
 
   function verify(request: FastifyRequest): Body {
-    const { body, headers } = request;
+    const event = secrets.map((secret) => signedEvent(request, secret)).find(Boolean);
+    if (event !== undefined) return event;
+    context.limits.countUnknown(request);
+    throw new Problem(API_PROBLEMS['signature-invalid']);
+  }
+
+  /** `constructEvent` rejects thin events. */
+  function signedEvent({ body, headers }: FastifyRequest, secret: string): Body | undefined {
+    const header = headers['stripe-signature'] ?? '';
     try {
-      // `constructEvent` rejects thin events.
-      const header = headers['stripe-signature'] ?? '';
-      if (
-        !webhooks.signature?.verifyHeader(
-          body as Buffer,
-          header,
-          secret,
-          webhooks.DEFAULT_TOLERANCE,
-        )
-      )
-        throw new Error('The signature was not verified.');
-      return fieldsOf(JSON.parse(String(body)));
+      const isSigned = webhooks.signature?.verifyHeader(
+        body as Buffer,
+        header,
+        secret,
+        webhooks.DEFAULT_TOLERANCE,
+      );
+      return isSigned ? fieldsOf(JSON.parse(String(body))) : undefined;
     } catch {
-      context.limits.countUnknown(request);
       // The SDK's error holds the whole body, which may have a client secret.
-      throw new Problem(API_PROBLEMS['signature-invalid']);
+      return undefined;
     }
   }
 }

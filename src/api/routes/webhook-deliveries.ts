@@ -1,7 +1,7 @@
 import type { FastifyRequest } from 'fastify';
 import { limitsOf } from '../../platform/config.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
 import { parseMoment } from '../../util/moment.js';
 import { createDeliveries } from '../../webhooks/deliveries.js';
 import { createEndpoints } from '../../webhooks/endpoints.js';
@@ -89,6 +89,7 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
         params: DeliveryParams,
       },
       onRequest: allowEmptyBody,
+      preValidation: emptyArrayAsNoBody,
     },
     async (request, reply) => {
       const { endpointId, deliveryId } = request.params;
@@ -178,6 +179,7 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
         params: OrderDeliveryParams,
       },
       onRequest: allowEmptyBody,
+      preValidation: emptyArrayAsNoBody,
     },
     async (request, reply) => {
       const { tenant, delivery } = await ofOrder(request, request.params);

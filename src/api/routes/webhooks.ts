@@ -1,5 +1,5 @@
 import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody } from '../../platform/http/no-body.js';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
 import { MASK, targetOf } from '../../webhooks/credentials.js';
@@ -138,6 +138,7 @@ export function addWebhookRoutes(
         problems: ['not-found'],
       },
       onRequest: allowEmptyBody,
+      preValidation: emptyArrayAsNoBody,
     },
     async (request, reply) => {
       found(await endpoints.delete(tenantOf(request), asId(request.params.endpointId)));
@@ -164,6 +165,7 @@ export function addWebhookRoutes(
         problems: ['not-found'],
       },
       onRequest: allowEmptyBody,
+      preValidation: emptyArrayAsNoBody,
     },
     async (request) =>
       found(await endpoints.rotateSecret(tenantOf(request), asId(request.params.endpointId))),

@@ -1,5 +1,6 @@
 import type { OrderItem } from '../../domain/order.js';
 import type { Body } from '../../platform/downstream/response.js';
+import { trailingSlashOf } from '../../platform/downstream/shop-services.js';
 
 /** Describes a service's step and compensation: the requests to send, and the responses to expect. */
 export interface Contract {
@@ -33,6 +34,8 @@ export interface Contract {
   readonly pendingMethod?: string;
   /** What follows the order's ID in a step key. Default `step`. */
   readonly keyName?: string;
+  /** Absent unless the service is in ORDER_CHECKS or ORDER_STEPS. */
+  readonly shopService?: ShopService;
 }
 
 const DEFAULT = { sku: 'DEFAULT', quantity: 1 };
@@ -97,8 +100,9 @@ export const isShopService = (name: string): name is ShopService =>
 export function shopContract(service: ShopService, url: string): Contract {
   const path = new URL(url).pathname.replace(/\/+$/, '');
   return {
+    shopService: service,
     step: {
-      path,
+      path: `${path}${trailingSlashOf(url)}`,
       body: {
         amount: 1000,
         currency: 'JPY',

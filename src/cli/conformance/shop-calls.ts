@@ -1,14 +1,9 @@
 /** The calls and assertions that the checks of a service in ORDER_CHECKS or ORDER_STEPS share. */
 import assert from 'node:assert/strict';
 import { SHOP_FIELD_FLAWS } from '../../platform/downstream/details.js';
-import {
-  isAccepted,
-  isApplied,
-  isVoided,
-  rejectionOf,
-  shopStepBody,
-} from '../../platform/downstream/meaning.js';
+import { isAccepted, isVoided, rejectionOf } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
+import { flawOfVerdict } from '../../platform/downstream/verdict.js';
 import type { Contract } from './contract.js';
 import { textOf } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
@@ -30,9 +25,11 @@ type State = keyof typeof STATES;
 export interface ShopResponse extends ServiceResponse {
   /** As the worker reads it. Undefined for a response outside the contract. */
   readonly state: State | undefined;
+  /** Why a 2xx is not done. */
+  readonly flaw: string | undefined;
 }
 
-export function shopCalls(service: ServiceUnderCheck, { step }: Contract) {
+export function shopCalls(service: ServiceUnderCheck, { step, shopService = 'custom' }: Contract) {
   const through =
     (post: ServiceUnderCheck['callAllowingPending']) =>
     async (
@@ -42,7 +39,8 @@ export function shopCalls(service: ServiceUnderCheck, { step }: Contract) {
     ): Promise<ShopResponse> => {
       const body = { orderId, ...step.body, ...overrides };
       const response = await post({ method: 'POST', path: step.path, key, body }, timeoutMs);
-      return { ...response, state: stateOf(response, key, body) };
+      const flaw = response.status < 300 ? flawOfVerdict(shopService, key, response) : undefined;
+      return { ...response, flaw, state: stateOf(response, key, flaw) };
     };
   return {
     call: through(service.callAllowingPending),
@@ -51,20 +49,23 @@ export function shopCalls(service: ServiceUnderCheck, { step }: Contract) {
   };
 }
 
-function stateOf(response: ServiceResponse, key: string, body: Body): State | undefined {
+function stateOf(
+  response: ServiceResponse,
+  key: string,
+  flaw: string | undefined,
+): State | undefined {
   if (rejectionOf(response) === 'order-rejected') return 'rejected';
   if (isVoided(response)) return 'voided';
-  const { isDone, isPending } = shopStepBody(key);
-  const returned = response.body ?? {};
-  if (isAccepted(response) && isPending(returned)) return 'pending';
-  return isApplied(response, { key, body }) && isDone(returned) ? 'done' : undefined;
+  if (isAccepted(response) && response.body?.['stepKey'] === key) return 'pending';
+  return response.status < 300 && flaw === undefined ? 'done' : undefined;
 }
 
 export function assertState(response: ShopResponse, ...accepted: readonly State[]): void {
   const expected = accepted.map((state) => STATES[state]).join(', or ');
+  const why = response.state === undefined && response.flaw ? ` (${response.flaw})` : '';
   assert.ok(
     accepted.some((state) => state === response.state),
-    `expected ${expected}, but ${textOf(response)}`,
+    `expected ${expected}, but ${textOf(response)}${why}`,
   );
 }
 

@@ -1,3 +1,4 @@
+import { fullDiskUnder } from '../../launcher/full-disk.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
@@ -10,7 +11,7 @@ import { unnamedServers } from '../unnamed-servers.js';
 import { USES } from '../used-settings.js';
 import { httpChecks } from './api-checks.js';
 import { attentionChecks } from './attention-checks.js';
-import { warn } from './check.js';
+import { fail, warn } from './check.js';
 import type { Check } from './check.js';
 import { inventoryCheck } from './inventory-checks.js';
 import { ledgerChecks } from './ledger-checks.js';
@@ -52,11 +53,24 @@ export async function doctor(
     return report(terminal, [
       ...envFileWarnings.map(envFileCheck),
       ...addressCheck(deployment),
-      ...checks.flat(),
+      ...(await withDiskCheck(stackFolder, checks.flat())),
     ]);
   } finally {
     await close();
   }
+}
+
+/** A full disk is the cause of the other failures, so their own advice would mislead. */
+async function withDiskCheck(
+  stackFolder: string | undefined,
+  checks: readonly Check[],
+): Promise<readonly Check[]> {
+  const problem = stackFolder && (await fullDiskUnder(stackFolder));
+  if (!problem) return checks;
+  return [
+    { name: 'disk', ...fail(problem, 'Free some space there, and run doctor again.') },
+    ...checks.map((check) => (check.state === 'fail' ? { ...check, todo: 'See "disk".' } : check)),
+  ];
 }
 
 const envFileCheck = (warning: string): Check => ({

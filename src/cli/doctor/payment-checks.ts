@@ -68,6 +68,7 @@ const FEATURES: Readonly<Record<string, readonly [typeof fail, string]>> = {
     warn,
     "An order was declined for this. Check that the Payment Element's options agree with the order and PAYMENT_CAPTURE, and that both keys are of one account and mode. This clears when a payment succeeds.",
   ],
+  list: [warn, "Only that order cannot go on. Look at its payment in the provider's dashboard."],
   payments: [fail, 'Grant it. Until then, no order can be paid.'],
   refunds: [fail, 'Grant it. Until then, refunds and the compensations of paid orders get stuck.'],
   disputes: [warn, 'Grant it. Until then, orders show no disputes.'],

@@ -157,19 +157,27 @@ function nextLines(order: OrderDocument): readonly string[] {
   ];
 }
 
-/** What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown. */
+/**
+ * What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown.
+ * Stripe's URL for 3-D Secure contains one. */
 export function pendingPaymentLines(
   orderId: string,
   action: NextAction | null | undefined,
 ): readonly string[] {
   switch (action?.type) {
     case 'redirect':
+      if (/client_secret|_secret_/.test(action.url)) {
+        return [
+          'The payment is pending. Send the customer to its URL, which contains the client secret:',
+          `  npx order-saga status ${orderId} --json | jq -r .nextAction.url`,
+        ];
+      }
       return ['The payment is pending. Send the customer to:', `  ${plain(action.url)}`];
     case 'client_secret':
       return [
         'The payment is pending. Your checkout page must complete it with the client secret:',
         `  npx order-saga status ${orderId} --json | jq -r .nextAction.clientSecret`,
-        'To get a redirect URL instead, place orders with --return-url.',
+        'With --return-url, most payment methods give a redirect URL instead.',
       ];
     default:
       return ['The payment is pending. It waits for the customer or the payment provider.'];

@@ -5,6 +5,7 @@ import { reasonOf } from '../../util/reason-of.js';
 import { skuIn, unitsIn } from './cells.js';
 import { findingLines } from './findings.js';
 import type { Finding } from './findings.js';
+import { createShiftedCountFinder } from './shifted-counts.js';
 import { createSplitCountFinder } from './split-counts.js';
 import { columnName } from './spreadsheet.js';
 import type { Header, Row, RowReader } from './spreadsheet.js';
@@ -17,15 +18,21 @@ export interface Counts {
   readonly rows: readonly CountRow[];
   readonly warnings: readonly Finding[];
   /** How many rows have no SKU. Undefined if such a row is an error. */
-  readonly skipped: number | undefined;
+  readonly withoutSku: number | undefined;
+  /** How many rows have a SKU, but no count. */
+  readonly withoutCount: number;
 }
 
 interface Layout {
   readonly skuColumn: string;
   readonly availableColumn: string;
   readonly skipsRowsWithoutSku: boolean;
+  readonly skipsRowsWithoutCount: boolean;
   readonly mustLookWestern: boolean;
 }
+
+/** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
+const NO_COUNT = /^(?:|parent|not stocked)$/i;
 
 export const COLUMNS_ADVICE =
   'For a shop’s export, pass --sku-column NAME and --available-column NAME. Rows without a SKU are then skipped.';
@@ -36,10 +43,12 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   const skuAt = indexOf(header, layout.skuColumn);
   const countAt = indexOf(header, layout.availableColumn);
   const splitCounts = createSplitCountFinder(header, skuAt, countAt);
+  const shiftedCounts = createShiftedCountFinder(header, skuAt, countAt);
   const lines = new Map<string, number>();
   const rows: CountRow[] = [];
   const flaws: Finding[] = [];
-  let skipped = 0;
+  let withoutSku = 0;
+  let withoutCount = 0;
 
   function countIn({ line, cells }: Row): CountRow {
     const isSplit = cells.length > names.length && /^\d{3}$/.test(cells[countAt + 1] ?? '');
@@ -59,14 +68,20 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     const sku = cells[skuAt] ?? '';
     // Joined files repeat the header.
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
-    // In a row with too many cells, the SKU may have moved to another cell.
-    if (layout.skipsRowsWithoutSku && sku.trim() === '' && cells.length <= names.length) {
-      skipped += 1;
+    // In a row with too many cells, the SKU or the count may have moved to another cell.
+    const fits = cells.length <= names.length;
+    if (layout.skipsRowsWithoutSku && sku.trim() === '' && fits) {
+      withoutSku += 1;
+      return;
+    }
+    if (layout.skipsRowsWithoutCount && NO_COUNT.test(cells[countAt]?.trim() ?? '') && fits) {
+      withoutCount += 1;
       return;
     }
     if (rows.length + flaws.length === STOCK_LIMITS.importRows)
       throw new Error(`It has more than ${STOCK_LIMITS.importRows} rows. Split it.`);
     splitCounts.add(row);
+    shiftedCounts.add(row);
     try {
       rows.push(countIn(row));
     } catch (error) {
@@ -82,12 +97,17 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
         [...findingLines(flaws), ...(needsAdvice ? [COLUMNS_ADVICE] : [])].join('\n'),
       );
     }
-    if (rows.length === 0 && skipped > 0)
+    if (rows.length === 0 && withoutCount > 0)
+      throw new Error(
+        `The column ${layout.availableColumn} has no count in any row with a SKU. Check --available-column.`,
+      );
+    if (rows.length === 0 && withoutSku > 0)
       throw new Error(`The column ${layout.skuColumn} is empty in every row. Check --sku-column.`);
     return {
       rows,
-      warnings: splitCounts.finish(),
-      skipped: skipsRowsWithoutSku ? skipped : undefined,
+      warnings: [...splitCounts.finish(), ...shiftedCounts.finish()],
+      withoutSku: skipsRowsWithoutSku ? withoutSku : undefined,
+      withoutCount,
     };
   }
 

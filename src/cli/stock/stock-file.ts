@@ -42,6 +42,7 @@ export async function readStockFile(
 ): Promise<Counts> {
   const { encoding, skuColumn = COLUMNS[0], availableColumn = COLUMNS[1] } = options;
   const skipsRowsWithoutSku = (options.skuColumn ?? options.availableColumn) !== undefined;
+  const skipsRowsWithoutCount = options.availableColumn !== undefined;
   const columns = [skuColumn, availableColumn];
   if (new Set(columns.map(columnName).filter(Boolean)).size < columns.length)
     throw usageError('--sku-column and --available-column must name two different columns.');
@@ -54,7 +55,13 @@ export async function readStockFile(
           `It has no header row with the columns ${columns.join(' and ')}.\n${COLUMNS_ADVICE}`,
         );
       const mustLookWestern = guess === WESTERN;
-      const layout = { skuColumn, availableColumn, skipsRowsWithoutSku, mustLookWestern };
+      const layout = {
+        skuColumn,
+        availableColumn,
+        skipsRowsWithoutSku,
+        skipsRowsWithoutCount,
+        mustLookWestern,
+      };
       return readRows(text, header, () => createCountReader(header, layout));
     });
   } catch (error) {

@@ -45,7 +45,7 @@ export async function importStock(
 ): Promise<ExitCode> {
   const { json, out, note } = context.terminal;
   const inventory = await inventoryOf(context);
-  const { rows, warnings, skipped } = await readStockFile(file, options, note);
+  const { rows, warnings, withoutSku, withoutCount } = await readStockFile(file, options, note);
   const current = await allStock(inventory).catch((error: unknown) => {
     // Only the warnings need the list, and a shop's own service may have none.
     if (dryRun || context.interrupted.aborted) throw error;
@@ -63,7 +63,11 @@ export async function importStock(
     : await callInventory<ImportResult>(inventory, call, 'created');
   const { created, changed, unchanged, changes = [] } = result;
   const lines = changes.map(({ sku, from, to }) => `${plain(sku)}: ${from ?? 'new'} → ${to}\n`);
-  const skips = skipped ? `, ${skipped} skipped without a SKU` : '';
+  const skipped = withoutSku === undefined ? undefined : withoutSku + withoutCount;
+  const skips = [
+    withoutSku ? `, ${withoutSku} skipped without a SKU` : '',
+    withoutCount ? `, ${withoutCount} skipped without a count` : '',
+  ].join('');
   const summary = `${created} new, ${changed} changed, ${unchanged} unchanged${skips}`;
   const text = dryRun ? `Dry run, nothing was applied: ${summary}.` : `Imported: ${summary}.`;
   out(json ? JSON.stringify({ dryRun, ...result, skipped }) : lines.join('') + text);

@@ -105,11 +105,12 @@ const CHARGE_CHECKS: readonly Check[] = [
   },
   {
     name: 'capture',
-    claim: 'a hold can be captured, but not after its cancel',
+    claim: 'a hold can be captured once, and not after its cancel',
     async run(sandbox) {
       const kept = await sandbox.confirmed({ capture: 'manual' });
       await requireStatus(sandbox, kept, 'authorized');
       await sandbox.capture(kept);
+      assert.ok(await rejectionOf(sandbox.capture(kept)), 'a second capture was accepted');
       const cancelled = await sandbox.confirmed({ capture: 'manual' });
       await sandbox.cancel(cancelled);
       assert.ok(await rejectionOf(sandbox.capture(cancelled)), 'a cancelled hold was captured');

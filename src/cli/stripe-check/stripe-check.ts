@@ -12,6 +12,7 @@ import { changeChecks } from './change-checks.js';
 import { browserCheck, CHECKS } from './checks.js';
 import type { Check } from './checks.js';
 import { currencyChecks } from './currency-checks.js';
+import { methodChecks } from './method-checks.js';
 import { createSandbox } from './sandbox.js';
 import type { Sandbox } from './sandbox.js';
 import { tokenCheck } from './token-check.js';
@@ -57,6 +58,7 @@ async function runChecks(
   const checks = [
     ...CHECKS,
     tokenCheck(client, SILENT),
+    ...methodChecks(client, SILENT),
     ...changeChecks(client),
     ...currencyChecks(client, SILENT),
   ];

@@ -26,8 +26,8 @@ const MAX_REDIRECTS = 3;
 const proxyAgents = new WeakMap<OutboundProxy, Dispatcher>();
 
 /**
- * Makes one call. It follows only redirects that keep the method and the origin: any other could drop the body, or
- * carry the credentials and the order elsewhere.
+ * Makes one call. It follows only redirects that keep the method and the origin, or that add a closing slash: any other
+ * could drop the body, or carry the credentials and the order elsewhere.
  *
  * @param signal carries the timeout.
  * @throws Error if no complete response arrives. Its message holds no secret.
@@ -40,23 +40,40 @@ export async function callService(
   let url = new URL(`${service.url.replace(/\/+$/, '')}${call.path}`);
   for (let redirects = 0; ; redirects += 1) {
     const response = await readResponse(await send(service, url, call, signal), url, service);
-    const { status, location } = response;
-    const isFollowed = (status === 307 || status === 308) && location?.origin === url.origin;
-    if (!isFollowed || redirects === MAX_REDIRECTS) return response;
-    url = location;
+    const next = redirectOf(service, url, response);
+    if (next === undefined || redirects === MAX_REDIRECTS) return response;
+    url = next;
   }
+}
+
+function redirectOf(
+  service: Service,
+  url: URL,
+  { status, location }: ServiceResponse,
+): URL | undefined {
+  if (location?.origin !== url.origin) return undefined;
+  if (status === 307 || status === 308) return location;
+  // Django and Apache send these for a path without its slash.
+  const addsSlash =
+    (status === 301 || status === 302) &&
+    location.pathname === `${url.pathname}/` &&
+    String(location.searchParams) === String(new URLSearchParams(searchOf(service, url)));
+  return addsSlash ? new URL(`${location.origin}${location.pathname}${url.search}`) : undefined;
+}
+
+/** With the service's own query. */
+function searchOf({ query = '' }: Service, { search }: URL): string {
+  return search.includes(query) ? search : `${search}${search === '' ? '?' : '&'}${query}`;
 }
 
 async function send(
   service: Service,
-  { origin, pathname, search }: URL,
+  url: URL,
   call: ServiceCall,
   signal: AbortSignal,
 ): Promise<Dispatcher.ResponseData> {
-  const { query = '' } = service;
-  const own = search.includes(query) ? '' : `${search === '' ? '?' : '&'}${query}`;
   const authorization = authorizationOf(service);
-  const responding = request(`${origin}${pathname}${search}${own}`, {
+  const responding = request(`${url.origin}${url.pathname}${searchOf(service, url)}`, {
     method: call.method,
     headers: {
       'user-agent': `order-saga/${VERSION}`,

@@ -6,7 +6,7 @@ import type { Body, ServiceResponse } from './response.js';
 const RETRIED_STATUSES = new Set([401, 403, 407, 408, 421, 425, 429]);
 
 /** Values of a `status` or `state` field that agree with a success. */
-const SUCCESS =
+export const SUCCESS =
   /^(?:already[-_])?(?:ok|success(?:ful)?|succeeded|done|completed?|confirmed|created|approved|charged|captured|paid|settled|reserved|20[01])$/i;
 
 /**
@@ -40,14 +40,6 @@ const textOf = (value: unknown): string =>
 /** Whether the service has taken a call whose result comes later. The caller still checks that it names the call. */
 export const isAccepted = ({ status, body }: ServiceResponse): boolean =>
   status === 202 && body?.['status'] === 'pending';
-
-/** What the body of a check or a step must have besides `isApplied` or `isAccepted`. */
-export const shopStepBody = (
-  key: string,
-): Record<'isDone' | 'isPending', (body: Body) => boolean> => ({
-  isDone: (body) => body['stepKey'] === key && body['status'] !== 'pending',
-  isPending: (body) => body['stepKey'] === key,
-});
 
 /** The `outcome` that a compensating call reports. Undefined unless the call has succeeded. */
 export const outcomeOf = ({ status, body }: ServiceResponse): unknown =>

@@ -16,6 +16,8 @@ export interface ServiceResponse {
   readonly json: unknown;
   /** `json` if that is an object. An empty body counts as an empty object. */
   readonly body: Body | undefined;
+  /** Why the body is no JSON object with fields. It quotes nothing, so it may be logged. */
+  readonly flaw: string | undefined;
   /** The slug of the service's own problem document. Undefined for an error of a gateway. */
   readonly problem: string | undefined;
   /** NaN without a usable `Retry-After`. */
@@ -31,6 +33,8 @@ export interface ServiceResponse {
 /** The contract's responses have about 300 bytes, but a service may add all that its provider said. */
 const MAX_RESPONSE_BYTES = 4 * 1_024 * 1_024;
 const EXCERPT_LENGTH = 200;
+/** Where the JSON that follows a warning is looked for. */
+const TAIL_LENGTH = 4_096;
 
 /** Statuses that a service decides on, and that a gateway has no reason to send. */
 const BUSINESS_STATUSES = new Set([402, 409, 422]);
@@ -52,6 +56,7 @@ export async function readResponse(
     status,
     json,
     body,
+    flaw: flawOf(text, json),
     problem: problemOf(body, status, url),
     retryAfterMs: retryAfterMs(header('retry-after'), dateMs),
     dateMs,
@@ -110,6 +115,18 @@ function parseUnambiguous(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+function flawOf(text: string | undefined, json: unknown): string | undefined {
+  if (isObject(json)) return undefined;
+  if (text === undefined) return 'its Content-Encoding cannot be decoded';
+  if (text.trim() === '') return 'it is empty';
+  if (Array.isArray(json)) return 'it is an array, and not a JSON object';
+  if (json !== undefined) return 'it is a single value, and not a JSON object';
+  if (/^\s*\{/.test(text)) return 'its JSON is malformed, repeats a field, or has text after it';
+  return /\{\s*"[^]*\}\s*$/.test(text.slice(-TAIL_LENGTH))
+    ? 'it has text before its JSON, such as a PHP warning'
+    : 'it is not JSON';
 }
 
 const isObject = (value: unknown): value is Body =>

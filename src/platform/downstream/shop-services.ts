@@ -72,7 +72,8 @@ export function readShopServices(variables: Variables, setting: string): readonl
   return services;
 }
 
-const trailingSlashOf = (url: string): string => (new URL(url).pathname.endsWith('/') ? '/' : '');
+export const trailingSlashOf = (url: string): string =>
+  new URL(url).pathname.endsWith('/') ? '/' : '';
 
 function flawOfName(
   name: string,

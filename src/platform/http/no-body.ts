@@ -20,3 +20,9 @@ export async function allowEmptyBody({ headers, raw }: FastifyRequest): Promise<
 
 /** Whether this is a chunked request to a route whose body is optional. */
 export const isEmptyAllowed = (request: IncomingMessage): boolean => mayBeEmpty.has(request);
+
+/** A `preValidation` hook for routes whose body has no required meaning. PHP encodes an empty object as `[]`. */
+// eslint-disable-next-line @typescript-eslint/require-await -- a hook without `done` must be async
+export async function emptyArrayAsNoBody(request: FastifyRequest): Promise<void> {
+  if (Array.isArray(request.body) && request.body.length === 0) request.body = null;
+}

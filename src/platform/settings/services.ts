@@ -137,7 +137,7 @@ export const PAYMENTS = {
   webhookSecret: setting('STRIPE_WEBHOOK_SECRET', optionalText, {
     usedBy: ['api'],
     description:
-      'The signing secret of your Stripe webhook endpoint. The API then serves POST /stripe/webhook.',
+      'The signing secret of your Stripe webhook endpoint, or several separated by commas. The API then serves POST /stripe/webhook.',
     inStackFile: false,
   }),
   apiUrl: setting('STRIPE_API_URL', url(HTTP), {

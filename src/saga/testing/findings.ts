@@ -75,7 +75,7 @@ const INNER_CAUSES = {
   remote:
     'the party does not behave as `find`, `keyTtlSeconds` or `compensate` of its remoteStep says',
   transaction:
-    'the rollback of applyOnce does not reverse it. Call another service through remoteStep',
+    "the rollback of applyOnce does not reverse it. Write through the callback's `tx`, and not through a second connection, such as an ORM's own. Call another service through remoteStep",
 };
 
 function explain(

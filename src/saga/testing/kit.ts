@@ -31,11 +31,11 @@ export interface TestKitOptions<Input, Step extends string> extends Pick<
    * It also reads it for an earlier, confirmed saga, whose effects no compensation may change.
    * The steps in `afterCommit` need one too, and those with `compensate: false` need none.
    */
-  readonly effects: Readonly<Partial<Record<NoInfer<Step>, Measure<Input>>>> &
-    Readonly<Record<string, Measure<Input>>>;
+  readonly effects: Readonly<Partial<Record<NoInfer<Step>, Measure<NoInfer<Input>>>>> &
+    Readonly<Record<string, Measure<NoInfer<Input>>>>;
   /** For a step with `wait`: makes its outside event happen, such as an approval. The kit then wakes the workflow. */
   readonly events?: Readonly<
-    Partial<Record<NoInfer<Step>, (input: Input, item: string) => unknown>>
+    Partial<Record<NoInfer<Step>, (input: NoInfer<Input>, item: string) => unknown>>
   >;
   /** Default: Temporal's time-skipping test server, which the SDK downloads. The kit does not close yours. */
   readonly environment?: TestWorkflowEnvironment;

@@ -73,7 +73,7 @@ describe('conformance', () => {
     ['accepts a step after its compensation', ['after-undo', 'overtaking']],
     ['leaves no tombstone', ['tombstone']],
     ['needs no key', ['key-required']],
-    ['has no problem documents', ['key-required', 'other-body', 'after-undo', 'tombstone']],
+    ['has no problem documents', ['other-body', 'after-undo', 'tombstone']],
     ['charges twice in one race of ten', ['race']],
     ['compensates twice in one race of ten', ['undo-race']],
     ['lets a compensation overtake a slow step', ['overtaking']],

@@ -21,7 +21,11 @@ type Trait =
   | 'compares bodies'
   | 'requires a user'
   | 'ignores compensations'
-  | 'has large details';
+  | 'has large details'
+  | 'declines with 201'
+  | 'has a status of its own'
+  | 'lets its framework check the key'
+  | 'needs no key';
 
 type Reply = readonly [number, object];
 
@@ -44,6 +48,11 @@ describe('conformance of a shop’s checks and steps:', () => {
     ['custom', ['waits', 'requires a user'], 'restore'],
     ['custom', ['ignores compensations'], 'after-undo'],
     ['custom', ['waits', 'ignores compensations'], 'pending-void'],
+    ['custom', ['has a status of its own'], undefined],
+    ['custom', ['lets its framework check the key'], undefined],
+    ['custom', ['needs no key'], 'key-required'],
+    ['check', ['declines with 201'], 'step'],
+    ['check', ['has a status of its own'], 'step'],
     ['check', ['forgets keys'], undefined],
     ['check', ['rejects everything'], undefined],
     ['check', ['waits once'], 'step'],
@@ -92,7 +101,7 @@ async function run(kind: string, traits: readonly Trait[], ...options: string[])
     const key = String(request.headers['idempotency-key'] ?? '');
     json(request)
       .then((body) =>
-        request.url === '/own?k=v' ? step(key, body as Body) : compensate(body as Body),
+        request.url === '/own/?k=v' ? step(key, body as Body) : compensate(body as Body),
       )
       .then(([status, body]) => response.writeHead(status).end(JSON.stringify(body)))
       .catch(() => response.destroy());
@@ -100,7 +109,7 @@ async function run(kind: string, traits: readonly Trait[], ...options: string[])
   const args = ['conformance', kind, '--url', `${url}/own/?k=v`, '--patience', '0', ...options];
   const result = await command({}, args).finally(close);
   const compensations = kind === 'custom' ? ['POST /own/compensations?k=v'] : [];
-  assert.deepEqual(calls, new Set(['POST /own?k=v', ...compensations]));
+  assert.deepEqual(calls, new Set(['POST /own/?k=v', ...compensations]));
   return result;
 }
 
@@ -116,6 +125,8 @@ function createService(has: (trait: Trait) => boolean) {
     }
     if (has('waits') || (has('waits once') && !isRepeat))
       return [202, { stepKey, status: 'pending' }];
+    if (has('declines with 201')) return [201, { stepKey, status: 'declined' }];
+    if (has('has a status of its own')) return [200, { stepKey, status: 'issued' }];
     const label = randomUUID().repeat(has('has large details') ? 100 : 1);
     return [201, { stepKey, details: { label } }];
   }
@@ -123,7 +134,9 @@ function createService(has: (trait: Trait) => boolean) {
   function step(key: string, body: Body): Reply {
     const { userId } = body;
     const earlier = has('forgets keys') ? undefined : steps.get(key);
-    if (key === '') return problem(400, 'idempotency-key-missing');
+    if (key === '' && has('lets its framework check the key'))
+      return [422, { detail: [{ type: 'missing' }] }];
+    if (key === '' && !has('needs no key')) return problem(400, 'idempotency-key-missing');
     if (has('requires a user') && userId === null) return problem(422, 'order-rejected');
     if (compensated.has(key) && !has('ignores compensations')) return problem(409, 'step-voided');
     if (has('compares bodies') && earlier && earlier.userId !== userId)
@@ -137,7 +150,7 @@ function createService(has: (trait: Trait) => boolean) {
   function compensate({ stepKey }: Body): Reply {
     const isRepeat = compensated.has(stepKey) && !has('compensates twice');
     if (steps.has(stepKey) || !has('leaves no tombstone')) compensated.add(stepKey);
-    if (steps.get(stepKey)?.reply[0] !== 201) return [200, { outcome: 'voided' }];
+    if ((steps.get(stepKey)?.reply[0] ?? 404) > 201) return [200, { outcome: 'voided' }];
     return [200, { outcome: isRepeat ? 'already-compensated' : 'compensated' }];
   }
 

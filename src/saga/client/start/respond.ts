@@ -110,7 +110,7 @@ export async function answerOnce<Input>(
   const feed = seconds > 0 ? host.feed() : undefined;
   const result = await saga.start(request, inputOf, options);
   if (result.kind === 'other-body') {
-    const detail = `Another saga has used this key in the scope ${JSON.stringify(request.scope)}, or has the same id. Give each saga its own \`scope\`.`;
+    const detail = `Another saga has used this key in the scope ${JSON.stringify(request.scope)}, or has the same id. If this saga's \`workflow\` was renamed, keep its \`scope\`, because a new one would run the saga again: see "Rename a saga" in the library's manual. Otherwise they are two sagas. Give each saga its own \`scope\`.`;
     return { problem: { type: 'idempotency-key-reused', ...(result.isOtherSaga && { detail }) } };
   }
   if (result.kind === 'other-deployment') return { problem: { type: 'idempotency-key-taken' } };

@@ -10,6 +10,8 @@ const MESSAGES = {
   'unexpected-refund': 'The provider has a refund that was reported as failed. Check the payment.',
   'unexpected-payment':
     'The provider has a payment that no order accounts for. Cancel or refund it at the provider.',
+  'unreadable-payment':
+    'A payment at the provider cannot be read, so its order cannot go on. Other orders do. Check it at the provider.',
 } as const;
 
 const alerts = new Counter({
@@ -22,7 +24,7 @@ const alerts = new Counter({
 for (const reason of Object.keys(MESSAGES)) alerts.inc({ reason }, 0);
 
 export function alert(
-  logger: FastifyBaseLogger,
+  logger: Pick<FastifyBaseLogger, 'error'>,
   reason: keyof typeof MESSAGES,
   facts: Readonly<Record<string, unknown>>,
 ): void {

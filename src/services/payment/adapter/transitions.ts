@@ -63,10 +63,11 @@ export function confirm(context: Context, row: CreatedRow, request: NewPayment):
   });
 }
 
-/** If the provider rejects it, the payment may stay `authorized`. */
+/** If the provider rejects it, the payment may stay `authorized`. It also rejects one while an earlier capture is pending. */
 export function capture(context: Context, row: CreatedRow): Promise<Observed> {
   const call = (key: string) => context.provider.capture(row.paymentId, key);
   return move(context, row, 'capture', call, ({ status }, error) => {
+    if (status === 'pending') return false;
     return status === 'paid' || status === 'canceled' || error instanceof Rejected;
   });
 }

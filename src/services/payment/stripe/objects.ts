@@ -106,7 +106,12 @@ function declineCodeOf(intent: Stripe.PaymentIntent): string | undefined {
 
 function nextActionOf(intent: Stripe.PaymentIntent): NextAction | undefined {
   if (intent.status !== 'requires_action') return undefined;
-  const url = intent.next_action?.redirect_to_url?.url;
+  const action = intent.next_action;
+  const url =
+    action?.redirect_to_url?.url ??
+    action?.alipay_handle_redirect?.url ??
+    action?.cashapp_handle_redirect_or_display_qr_code?.hosted_instructions_url ??
+    action?.swish_handle_redirect_or_display_qr_code?.hosted_instructions_url;
   if (typeof url === 'string') return { type: 'redirect', url };
   const clientSecret = intent.client_secret;
   return clientSecret === null ? undefined : { type: 'client_secret', clientSecret };

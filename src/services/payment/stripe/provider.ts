@@ -11,8 +11,9 @@ import { createStripeClient } from './client.js';
 import { diagnose } from './diagnosis.js';
 import { translate, translateRead } from './errors.js';
 import type { Log } from './errors.js';
+import { createListedPayments } from './listed-payments.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
-import { hasAccountFault, isOurs, toPayment, toRefund } from './objects.js';
+import { hasAccountFault, toPayment, toRefund } from './objects.js';
 import { allowedTypes } from './payment-methods.js';
 import { withRepeats } from './repeats.js';
 import { encodeReturnUrl } from './return-url.js';
@@ -59,6 +60,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
     return all.reverse();
   }
 
+  const listed = createListedPayments(log);
   const changes = changeReads(stripe, fail);
   return withRepeats({
     name: 'stripe',
@@ -105,7 +107,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
       const recent = itemsOf(page).filter((intent) => intent.created >= created.gte);
       const newest = Math.max(...recent.map((intent) => intent.created));
       return {
-        payments: recent.filter(isOurs).map(toPayment),
+        payments: listed.read(recent),
         newest: recent.length > 0 ? new Date(newest * 1000) : undefined,
         next: nextOf(page),
       };
@@ -125,17 +127,11 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
       const query = `metadata["charge_key"]:${JSON.stringify(chargeKey)}`;
       const page = await ifOffered(intents.search({ query, limit: 100 }), fail);
       // Stripe's search ignores case.
-      return (
-        page &&
-        itemsOf(page)
-          .filter(isOurs)
-          .map(toPayment)
-          .filter((one) => one.chargeKey === chargeKey)
-      );
+      return page && listed.read(itemsOf(page)).filter((one) => one.chargeKey === chargeKey);
     },
     ...changes,
     totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
-    diagnose: () => diagnose(stripe, isLive, fail),
+    diagnose: async () => [...(await diagnose(stripe, isLive, fail)), ...listed.findings()],
   });
 }
 

@@ -1,0 +1,79 @@
+/**
+ * Whether the 2xx of a check or a step means that it is done. Some frameworks return 201 for every POST, whatever the
+ * handler has decided, so the body counts too.
+ */
+import type { ShopStepKind } from '../../domain/added-steps.js';
+import { SUCCESS } from './meaning.js';
+import type { Body, ServiceResponse } from './response.js';
+
+const STATE_FIELDS = ['status', 'state', 'outcome'];
+
+const AGREES =
+  /^(?:pass(?:ed)?|accept(?:ed)?|allow(?:ed)?|approve|clear(?:ed)?|clean|valid|verified|true|yes)$/;
+
+const CONTRADICTS =
+  /^(?:declined?|den(?:y|ied)|reject(?:ed)?|refused?|fail(?:ed|ure)?|error(?:ed)?|false|unsuccessful|invalid|forbidden|unauthori[sz]ed|aborted|cancell?ed|voided|compensated|insufficient)$/;
+
+/** A step may have blocked a seat, or expired a coupon. So its 201 may say so. */
+const MAY_CONTRADICT = /^(?:block(?:ed)?|expired|fraudulent)$/;
+
+const NEGATION = /^(?:not?|non)$/;
+
+const HOW_TO_REJECT = 'To reject the order, return 422 order-rejected';
+
+/** @returns why the call is not done, without any of the body's values, or undefined if it is. */
+export function flawOfVerdict(
+  kind: ShopStepKind,
+  key: string,
+  { status, body, flaw }: ServiceResponse,
+): string | undefined {
+  if (body === undefined) return flaw;
+  if (body['stepKey'] === undefined) return flaw ?? 'it has no "stepKey"';
+  if (body['stepKey'] !== key) return 'its "stepKey" is not the Idempotency-Key';
+  if (![200, 201, 203].includes(status) || isPending(status, body)) {
+    return kind === 'check'
+      ? 'a check must pass with 200 or 201, and cannot wait'
+      : 'a step is done with 200 or 201, and waits with 202 and the status "pending"';
+  }
+  const contradicting = contradictingField(body, kind === 'custom' && status === 201);
+  if (contradicting !== undefined)
+    return `its "${contradicting}" reports a failure. ${HOW_TO_REJECT}`;
+  if (kind === 'custom' || status === 201) return undefined;
+  const unclear = STATE_FIELDS.find((name) => !agrees(textOf(body[name] ?? 'ok').toLowerCase()));
+  return (
+    unclear &&
+    `its "${unclear}" is no clear pass. Return "passed", or leave it out. ${HOW_TO_REJECT}`
+  );
+}
+
+const isPending = (status: number, body: Body): boolean =>
+  (status === 201 ? ['status'] : STATE_FIELDS).some((name) =>
+    /^pending$/i.test(textOf(body[name])),
+  );
+
+function contradictingField(body: Body, isNewEffect: boolean): string | undefined {
+  if (/^(?:false|0)$/i.test(textOf(body['success']))) return 'success';
+  // PHP and others send an empty value in place of none.
+  if (!/^(?:|null|none|false|0|\[\]|\{\})$/i.test(textOf(body['error']))) return 'error';
+  return STATE_FIELDS.find(
+    (name) => typeof body[name] !== 'object' && contradicts(textOf(body[name]), isNewEffect),
+  );
+}
+
+/** Such as `declined`, `cardDeclined` and `NOT_APPROVED`, but not `no-error`. */
+function contradicts(state: string, isNewEffect: boolean): boolean {
+  const words = state
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
+    .toLowerCase()
+    .split(/[^a-z\d]+/);
+  if (/^(?:no|[45]\d\d)$/i.test(state)) return true;
+  return words.some((word, index) => {
+    if (NEGATION.test(words[index - 1] ?? '')) return agrees(word);
+    return CONTRADICTS.test(word) || (!isNewEffect && MAY_CONTRADICT.test(word));
+  });
+}
+
+const agrees = (state: string): boolean => SUCCESS.test(state) || AGREES.test(state);
+
+const textOf = (value: unknown): string =>
+  typeof value === 'string' ? value.trim() : JSON.stringify(value ?? null);

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import type { RequestListener } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { ApplicationFailure } from '@temporalio/common';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { DefaultLogger } from '@temporalio/worker';
+import { shopStepActivities } from '../../src/activities/checks-and-steps.js';
+import { parseConfig } from '../../src/platform/config.js';
+import { startServer } from '../support/local-server.js';
+import type { LocalServer } from '../support/local-server.js';
+import { anOrder } from '../support/orders.js';
+
+const stepKey = 'ORD-1:own';
+const CALL = { key: stepKey, orderId: 'ORD-1', name: 'own' };
+const REJECT = /reports a failure\. To reject the order, return 422 order-rejected$/;
+
+describe('what a shop’s own service returns:', () => {
+  let server: LocalServer;
+  let respond: RequestListener;
+  before(async () => {
+    server = await startServer((request, response) => respond(request, response));
+  });
+  after(() => server.close());
+
+  /** @returns `done`, or the error's message. */
+  async function call(kind: 'check' | 'step' | 'compensation', path = '/own'): Promise<string> {
+    const entry = `own=${server.url}${path}`;
+    const { shopServices } = parseConfig({ ORDER_CHECKS: entry, ORDER_STEPS: entry });
+    const order = { input: anOrder(), userId: 'ada', reference: null, metadata: {}, steps: [] };
+    const activities = shopStepActivities(shopServices, () => Promise.resolve(order));
+    const attempt = { signal: new AbortController().signal, retryDelayMs: () => undefined };
+    const run = {
+      check: () => activities.runCheck(CALL, attempt),
+      step: () => activities.runCustomStep(CALL, attempt),
+      compensation: () => activities.compensateCustomStep({ ...CALL, stepKey }, attempt),
+    }[kind];
+    return new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') }).run(run).then(
+      () => 'done',
+      (error: unknown) => {
+        assert.ok(error instanceof ApplicationFailure && !error.nonRetryable);
+        return error.message;
+      },
+    );
+  }
+
+  function respondWith(status: number, body: unknown): void {
+    const sent = typeof body === 'string' ? body : JSON.stringify(body);
+    respond = (_request, response) => response.writeHead(status).end(sent);
+  }
+
+  for (const fields of [
+    { status: 'declined' },
+    { state: 'DENIED' },
+    { outcome: 'failed' },
+    { status: false },
+    { status: 'cardDeclined' },
+    { status: 'NOT_APPROVED' },
+    { status: 422 },
+    { success: false },
+    { success: 0 },
+    { error: 'too risky' },
+    { status: 'ok', error: { code: 7 } },
+  ]) {
+    it(`${JSON.stringify(fields)} is no success`, async () => {
+      for (const status of [200, 201]) {
+        respondWith(status, { stepKey, ...fields });
+        assert.match(await call('check'), REJECT);
+        assert.match(await call('step'), REJECT);
+      }
+    });
+  }
+
+  for (const [kind, status, fields, expected] of [
+    ['check', 200, {}, /^done$/],
+    ['check', 200, { status: 'passed' }, /^done$/],
+    ['check', 200, { outcome: 'Accepted', status: true }, /^done$/],
+    ['check', 200, { error: null, success: true }, /^done$/],
+    ['check', 200, { error: [] }, /^done$/],
+    ['check', 201, { status: 'scored' }, /^done$/],
+    ['check', 200, { status: 'review' }, /"status" is no clear pass/],
+    ['check', 201, { status: 'blocked' }, REJECT],
+    ['check', 202, { status: 'pending' }, /cannot wait/],
+    ['step', 200, { status: 'issued' }, /^done$/],
+    ['step', 200, { status: 'no-error', currency: 'PTS', orderId: 17 }, /^done$/],
+    ['step', 201, { status: 'blocked' }, /^done$/],
+    ['step', 200, { state: 'compensated' }, REJECT],
+    ['step', 200, { status: 'pending' }, /waits with 202/],
+    ['step', 201, { status: 'pending' }, /waits with 202/],
+  ] as const) {
+    it(`a ${kind}’s ${status} ${JSON.stringify(fields)} is ${expected.source}`, async () => {
+      respondWith(status, { stepKey, ...fields });
+
+      assert.match(await call(kind), expected);
+    });
+  }
+
+  for (const [status, body, expected] of [
+    [200, `<b>Warning</b>: SECRET in x.php\n{"stepKey":"${stepKey}"}`, /text before its JSON/],
+    [200, `{"stepKey":"${stepKey}"}SECRET`, /has text after it/],
+    [200, [{ stepKey, note: 'SECRET' }], /it is an array/],
+    [200, '<html>SECRET</html>', /it is not JSON/],
+    [200, '', /it is empty/],
+    [201, { note: 'SECRET' }, /has no "stepKey"|"outcome" is not compensated/],
+    [422, { detail: [{ input: 'SECRET' }] }, /without a problem document.*order-saga conformance/],
+    [422, { detail: { type: '/problems/order-rejected' } }, /order-saga conformance/],
+  ] as const) {
+    it(`the error for ${status} ${JSON.stringify(body)} names the flaw, and quotes nothing`, async () => {
+      respondWith(status, body);
+
+      for (const kind of ['check', 'step', 'compensation'] as const) {
+        const message = await call(kind);
+        assert.match(message, expected);
+        assert.doesNotMatch(message, /SECRET/);
+      }
+    });
+  }
+
+  for (const status of [301, 302]) {
+    it(`a ${status} that adds a slash is followed, with the key and the body`, async () => {
+      respond = (request, response) => {
+        const [path, query] = request.url!.split('?');
+        if (!path!.endsWith('/'))
+          return void response.writeHead(status, { location: `${path}/?${query}` }).end();
+        void text(request).then((sent) => {
+          const isSame = request.method === 'POST' && sent.includes('ORD-1') && query === 'k=a%20b';
+          const body = { stepKey: request.headers['idempotency-key'], outcome: 'compensated' };
+          response
+            .writeHead(isSame ? 200 : 500)
+            .end(JSON.stringify(path!.includes('comp') ? body : { stepKey }));
+        });
+      };
+
+      assert.equal(await call('compensation', '/awards/?k=a%20b'), 'done');
+      assert.equal(await call('step', '/awards?k=a%20b'), 'done');
+    });
+  }
+
+  for (const location of ['/login/', '/own/?next=1', '/own//']) {
+    it(`a 302 to ${location} is not followed`, async () => {
+      respond = ({ url }, response) =>
+        url === '/own'
+          ? response.writeHead(302, { location }).end()
+          : response.writeHead(201).end(JSON.stringify({ stepKey }));
+
+      assert.match(await call('step'), /302, a redirect/);
+    });
+  }
+});

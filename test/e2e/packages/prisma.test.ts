@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { cp, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ROOT } from '../../support/build.js';
+import { createProject, packCurrent, USER_PATH } from '../../support/packages.js';
+import type { Project } from '../../support/packages.js';
+import { createDatabase } from '../../support/postgres.js';
+import { execute } from '../../support/process.js';
+
+const SOURCE = join(import.meta.dirname, 'projects/prisma');
+
+describe('@order-saga/core, in a project with Prisma and without `strict`,', function () {
+  this.timeout(400_000);
+  this.bail(true);
+  let project: Project;
+  // Prisma would download its engine for migrations, which this project does not use.
+  const offline = { CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
+  const npm = (args: string[], env = {}) =>
+    execute('npm', args, {
+      cwd: project.folder,
+      env: { ...process.env, PATH: USER_PATH, ...offline, ...env },
+    });
+
+  before(async () => {
+    project = await createProject();
+    await cp(SOURCE, project.folder, { recursive: true });
+    await npm([
+      'install',
+      '--ignore-scripts',
+      '--no-audit',
+      await packCurrent('core', project.folder),
+    ]);
+  });
+  after(() => project.remove());
+
+  it('compiles the recipe and a test kit', () => npm(['run', 'build']));
+
+  it('commits and rolls back Prisma’s writes with their key, by the manual’s recipe', async () => {
+    const recipe = /^const prismaOn[^]*?^};$/m.exec(
+      await readFile(join(SOURCE, 'src/recipe.ts'), 'utf8'),
+    )![0];
+    assert.ok((await readFile(join(ROOT, 'docs/library.md'), 'utf8')).includes(recipe));
+    const database = await createDatabase('payment');
+
+    const { output } = await npm(['test'], { DATABASE_URL: database.url }).finally(database.drop);
+
+    assert.match(output, /All passed/);
+  });
+});

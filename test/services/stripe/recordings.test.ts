@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { alertCount, backUp, definite, newOrder, startStripeService } from './service.js';
+import type { StripeService } from './service.js';
+
+const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
+const PAID = { ...NOTHING, charges: 1, charged: 1000 };
+
+describe('the payment service, with states from recorded Stripe traffic,', () => {
+  let database: TestDatabase;
+  let stripe: FakeStripe;
+  let service: StripeService;
+  let order: string;
+
+  before(async () => {
+    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+    service = await startStripeService(database.pool, stripe);
+    await service.charge(newOrder());
+  });
+  beforeEach(() => void (order = newOrder()));
+  after(async () => {
+    await service.app.close();
+    await Promise.all([stripe.close(), database.drop()]);
+  });
+
+  describe('while a capture is processing,', () => {
+    beforeEach(async () => {
+      await service.authorize(order, { paymentMethod: 'pm_slow_capture' });
+      for (let attempt = 0; attempt < 3; attempt += 1)
+        assert.equal((await service.capture(order)).summary, '503 provider-unavailable');
+      assert.equal(stripe.intentOf(order).status, 'processing');
+    });
+
+    it('waits until it has succeeded', async () => {
+      stripe.account.settle(stripe.intentOf(order).id, true);
+
+      assert.equal((await service.capture(order)).status, 201);
+      assert.deepEqual(stripe.moneyOf(order), PAID);
+    });
+
+    it('declines it if it fails', async () => {
+      stripe.account.settle(stripe.intentOf(order).id, false);
+
+      assert.equal((await service.capture(order)).status, 402);
+      assert.deepEqual(stripe.moneyOf(order), NOTHING);
+    });
+
+    it('cancels it for a compensation', async () => {
+      assert.equal((await service.compensate(order)).summary, '200 voided');
+      assert.deepEqual(stripe.moneyOf(order), NOTHING);
+    });
+  });
+
+  it('redirects to Alipay', async () => {
+    await service.charge(order, { paymentMethod: 'pm_alipay', returnUrl: 'https://shop.example/' });
+
+    const url = `${stripe.url}/authenticate/${stripe.intentOf(order).id}`;
+    assert.deepEqual((await service.read(order))['nextAction'], { type: 'redirect', url });
+  });
+
+  it('declines a single-use method whose confirm has met an account fault, and takes nothing', async () => {
+    const fields = { paymentMethod: stripe.account.createMethod() };
+    const confirm = stripe.hold('confirm');
+    const first = service.charge(order, fields);
+    await confirm.arrived;
+    stripe.account.setFault('testmode_charges_only');
+    confirm.release();
+    assert.equal((await first).status, 503);
+    stripe.account.setFault(undefined);
+
+    const { status, body } = await definite(() => service.charge(order, fields));
+
+    assert.deepEqual([status, body['declineCode']], [402, 'invalid_request']);
+    assert.deepEqual(stripe.moneyOf(order), NOTHING);
+  });
+
+  it('charges a single-use method after an account fault that came before its confirm', async () => {
+    const fields = { paymentMethod: stripe.account.createMethod() };
+    stripe.account.setFault('testmode_charges_only');
+    assert.equal((await service.charge(order, fields)).status, 503);
+    stripe.account.setFault(undefined);
+
+    assert.equal((await definite(() => service.charge(order, fields))).status, 201);
+    assert.deepEqual(stripe.moneyOf(order), PAID);
+  });
+
+  it('skips and reports a payment with an unknown status, even if a restore has lost its row', async () => {
+    const restore = await backUp(database.pool);
+    await service.authorize(order);
+    stripe.intentOf(order).status = 'requires_reauthorization';
+    await service.app.close();
+    await restore();
+    stripe.expireKeys();
+    const alerts = await alertCount('unreadable-payment');
+    service = await startStripeService(database.pool, stripe);
+
+    assert.equal((await service.charge(newOrder())).status, 201);
+
+    assert.equal(await alertCount('unreadable-payment'), alerts + 1);
+    const { findings } = (await service.send('/provider')).body;
+    assert.match(
+      JSON.stringify(findings),
+      new RegExp(`${order} is skipped.*requires_reauthorization`),
+    );
+    assert.equal((await service.authorize(order)).status, 503);
+    assert.equal((await service.compensate(order)).status, 503);
+    assert.equal(stripe.intentsOf(order).length, 1);
+  });
+});
