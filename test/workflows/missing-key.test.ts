@@ -7,7 +7,7 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import { parseConfig } from '../../src/platform/config.js';
 import { dataConverterOf } from '../../src/platform/temporal/encryption.js';
 import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
-import { DONE, endOf, eventsOf, taskFailureOf } from '../support/order-runs.js';
+import { DONE, endOf, eventsOf, progressOf, taskFailureOf } from '../support/order-runs.js';
 import { anInput, anOrder, boundOrders, memoOf } from '../support/orders.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
@@ -114,9 +114,14 @@ describe('an encrypted order', () => {
       has('activityTaskFailedEventAttributes', 'activityTaskTimedOutEventAttributes'),
     );
 
-    assert.equal(await runUntil({}, () => endOf(handle)), 'confirmed');
+    const { status, steps } = await runUntil({}, () =>
+      endOf(handle).then(() => progressOf(handle)),
+    );
 
+    assert.equal(status, 'confirmed');
     assert.equal(operationsOf(seen), 'charge reserve save');
+    // An attempt before the unreadable one could have charged, so the payment must not pass for a new one.
+    assert.equal(steps[0]?.attempts, 2);
   });
 
   it('has no failure message in plain text', async () => {

@@ -8,9 +8,10 @@ const LATE_SHARE_OF_DEADLINE = 0.25;
 
 /** Call it when the attempt begins. A clock that is ahead only makes the step start over without need. */
 export function isLate({ canStartOver }: StepContext): boolean {
+  if (!canStartOver) return false;
   const { currentAttemptScheduledTimestampMs, scheduleToCloseTimeoutMs } = activityInfo();
   const queuedMs = Date.now() - currentAttemptScheduledTimestampMs;
-  return canStartOver === true && queuedMs > scheduleToCloseTimeoutMs * LATE_SHARE_OF_DEADLINE;
+  return queuedMs > scheduleToCloseTimeoutMs * LATE_SHARE_OF_DEADLINE;
 }
 
 /** Makes a late attempt's unknown result final, so that the workflow starts the step over. */

@@ -13,7 +13,7 @@ export function schedule(call: StepCall, recover?: Recover): Promise<StepResult>
   return scheduleActivity<unknown>(activity, [input], options).then(
     toStepResult,
     (error: unknown) => {
-      if (isUnreadable(error)) return schedule(repeated(call), recover);
+      if (isUnreadable(error)) return schedule(afterAttempts(call, 1), recover);
       if (recover === undefined) throw error;
       return recover(call, error);
     },
@@ -33,6 +33,16 @@ export function toStepResult(returned: unknown): StepResult {
 
 /** Attempts count from 1 again, so a rejection must not pass for that of the only call. */
 export const repeated = (call: StepCall): StepCall => withContext(call, { isFirstStart: false });
+
+/**
+ * As `repeated`, and the step's count of attempts goes on.
+ *
+ * @param attempts how many of the last activity's attempts may have taken effect. It is 1 if that is not known.
+ */
+export function afterAttempts(call: StepCall, attempts: number): StepCall {
+  const earlierAttempts = (call.input.sagaStep.earlierAttempts ?? 0) + attempts;
+  return withContext(repeated(call), { earlierAttempts });
+}
 
 export function withContext(call: StepCall, change: Partial<StepContext>): StepCall {
   const sagaStep = { ...call.input.sagaStep, ...change };

@@ -5,7 +5,7 @@ import type { Overflow, SagaStart, StepResult } from '../common/index.js';
 import { applicationFailureOf, requestedDelayMs } from './failures.js';
 import type { StepCall } from './local-step.js';
 import { aheadOfNewSagas } from './priority.js';
-import { repeated, schedule, withContext } from './schedule.js';
+import { afterAttempts, repeated, schedule, withContext } from './schedule.js';
 
 /** When a step ends if its service returns only 429. The manual promises three deadlines, with the time for the tasks. */
 const STALLED_DEADLINES = { least: 2.4, most: 2.7 };
@@ -41,38 +41,43 @@ export function scheduleStep(
   /** Only a worker names an overflow queue, and only for one activity, because it may be the last to serve that queue. */
   function run(call: StepCall, overflowQueue?: string): Promise<StepResult> {
     const begunMs = Date.now();
-    const canStartOver = lateStarts < MAX_LATE_STARTS;
     const canOverflow = overflowQueue === undefined;
     const options = canOverflow ? call.options : optionsIn(overflowQueue, call);
-    const placed = withContext({ ...call, options }, { canStartOver, canOverflow });
-    return schedule(placed, async (_failed, error) => {
+    const placed = withContext({ ...call, options }, { canStartOver: canStartOver(), canOverflow });
+    return schedule(placed, async ({ input }, error) => {
+      const failed = { ...call, input };
       const overflow = overflowOf(error);
-      if (overflow !== undefined) return moveTo(overflow, call, error);
+      if (overflow !== undefined) return moveTo(overflow, failed, error);
       const ending = endingOf(error);
+      if (ending === 'queued') return run(again(failed, 0));
       // The next worker on the main queue tells whether the service is serving calls.
-      if (ending === 'queued' || (!canOverflow && ['limited', 'cut-off'].includes(ending))) {
-        return run(again(call, ending === 'queued' ? 0 : 1));
-      }
-      // This worker has no overflow queue for the service.
-      if (ending === 'limited') {
-        stalledMs += Date.now() - begunMs;
-        if (isGivenUp()) throw error;
-        return run(again(call, 1, atMostLeft(deadlineMs)));
-      }
+      if (!canOverflow && ['limited', 'cut-off'].includes(ending)) return run(again(failed, 1));
+      if (ending === 'limited') return waitInMainQueue(failed, error, begunMs);
       // In an overflow queue, every attempt has had to wait.
-      if (canStartOver && (ending === 'late' || (!canOverflow && isRetryable(error)))) {
-        lateStarts += 1;
-        const requestedMs = Math.max(
-          FIRST_BACKOFF_MS,
-          requestedDelayMs(applicationFailureOf(error)),
-        );
-        await pause(allowedDelayMs(requestedMs, deadlineMs));
-      } else {
-        if (ending === 'late' || ending === 'failed' || isLastChance) throw error;
-        isLastChance = true;
-      }
-      return run(preferred(start, again(call, 1)));
+      const hasWaited = ending === 'late' || (!canOverflow && isRetryable(error));
+      if (hasWaited && canStartOver()) return startOverLate(failed, error);
+      if (!['cut-off', 'retry-queued'].includes(ending) || isLastChance) throw error;
+      isLastChance = true;
+      return run(preferred(start, again(failed, 1)));
     });
+  }
+
+  function canStartOver(): boolean {
+    return lateStarts < MAX_LATE_STARTS;
+  }
+
+  async function startOverLate(call: StepCall, error: unknown): Promise<StepResult> {
+    lateStarts += 1;
+    const requestedMs = Math.max(FIRST_BACKOFF_MS, requestedDelayMs(applicationFailureOf(error)));
+    await pause(allowedDelayMs(requestedMs, deadlineMs));
+    return run(preferred(start, again(call, 1)));
+  }
+
+  /** After a worker that has no overflow queue for the service. */
+  function waitInMainQueue(call: StepCall, error: unknown, begunMs: number): Promise<StepResult> {
+    stalledMs += Date.now() - begunMs;
+    if (isGivenUp()) throw error;
+    return run(again(call, 1, atMostLeft(deadlineMs)));
   }
 
   async function moveTo(overflow: Overflow, call: StepCall, error: unknown): Promise<StepResult> {
@@ -105,15 +110,13 @@ export function scheduleStep(
     };
   }
 
-  /** @param attempts how many of the last activity's attempts may have taken effect. It is 1 if that is not known. */
   function again(
     call: StepCall,
     attempts: number,
     scheduleToCloseTimeout = Math.max(deadlineMs, call.options.startToCloseTimeout),
   ): StepCall {
-    const earlierAttempts = (call.input.sagaStep.earlierAttempts ?? 0) + attempts;
     const options = { ...call.options, scheduleToCloseTimeout };
-    return withContext(repeated({ ...call, options }), { earlierAttempts });
+    return afterAttempts({ ...call, options }, attempts);
   }
 }
 
