@@ -12,12 +12,18 @@ const AGREES =
   /^(?:pass(?:ed)?|accept(?:ed)?|allow(?:ed)?|approve|clear(?:ed)?|clean|valid|verified|true|yes)$/;
 
 const CONTRADICTS =
-  /^(?:declined?|den(?:y|ied)|reject(?:ed)?|refused?|fail(?:ed|ure)?|error(?:ed)?|false|unsuccessful|invalid|forbidden|unauthori[sz]ed|aborted|cancell?ed|voided|compensated|insufficient)$/;
+  /^(?:declined?|den(?:y|ied)|reject(?:ed)?|refused?|fail(?:ed|ure)?|error(?:ed)?|false|unsuccessful|invalid|forbidden|unauthori[sz]ed|insufficient)$/;
+
+/** A step may have ended something else, as in `subscription_cancelled`. */
+const ENDED = /^(?:aborted|cancell?ed|voided|compensated)$/;
+
+/** Words that name nothing but the call itself, as in `already_cancelled`. */
+const OF_THE_CALL = /^(?:|already|was|is|step|order|request|call|operation|transaction|payment)$/;
 
 /** A step may have blocked a seat, or expired a coupon. So its 201 may say so. */
 const MAY_CONTRADICT = /^(?:block(?:ed)?|expired|fraudulent)$/;
 
-const NEGATION = /^(?:not?|non)$/;
+const NEGATION = /^(?:not?|non|never|without|zero)$/;
 
 const HOW_TO_REJECT = 'To reject the order, return 422 order-rejected';
 
@@ -35,7 +41,7 @@ export function flawOfVerdict(
       ? 'a check must pass with 200 or 201, and cannot wait'
       : 'a step is done with 200 or 201, and waits with 202 and the status "pending"';
   }
-  const contradicting = contradictingField(body, kind === 'custom' && status === 201);
+  const contradicting = contradictingField(body, kind, status);
   if (contradicting !== undefined)
     return `its "${contradicting}" reports a failure. ${HOW_TO_REJECT}`;
   if (kind === 'custom' || status === 201) return undefined;
@@ -51,25 +57,29 @@ const isPending = (status: number, body: Body): boolean =>
     /^pending$/i.test(textOf(body[name])),
   );
 
-function contradictingField(body: Body, isNewEffect: boolean): string | undefined {
+function contradictingField(body: Body, kind: ShopStepKind, status: number): string | undefined {
   if (/^(?:false|0)$/i.test(textOf(body['success']))) return 'success';
   // PHP and others send an empty value in place of none.
   if (!/^(?:|null|none|false|0|\[\]|\{\})$/i.test(textOf(body['error']))) return 'error';
   return STATE_FIELDS.find(
-    (name) => typeof body[name] !== 'object' && contradicts(textOf(body[name]), isNewEffect),
+    (name) => typeof body[name] !== 'object' && contradicts(textOf(body[name]), kind, status),
   );
 }
 
-/** Such as `declined`, `cardDeclined` and `NOT_APPROVED`, but not `no-error`. */
-function contradicts(state: string, isNewEffect: boolean): boolean {
+/** Such as `declined`, `cardDeclined` and `NOT_APPROVED`, but not `no-error` or `error_free`. */
+function contradicts(state: string, kind: ShopStepKind, status: number): boolean {
   const words = state
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
     .toLowerCase()
     .split(/[^a-z\d]+/);
   if (/^(?:no|[45]\d\d)$/i.test(state)) return true;
+  const isStep = kind === 'custom';
   return words.some((word, index) => {
     if (NEGATION.test(words[index - 1] ?? '')) return agrees(word);
-    return CONTRADICTS.test(word) || (!isNewEffect && MAY_CONTRADICT.test(word));
+    if (/^(?:free|none)$/.test(words[index + 1] ?? '')) return false;
+    if (ENDED.test(word)) return !isStep || OF_THE_CALL.test(words[index - 1] ?? '');
+    if (MAY_CONTRADICT.test(word)) return !isStep || status !== 201;
+    return CONTRADICTS.test(word);
   });
 }
 
