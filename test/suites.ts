@@ -166,6 +166,7 @@ const SUITES = {
       'client/behind-proxy',
       'e2e/managed-servers',
       'console/console',
+      'console/reviews',
       'console/support-work',
       'console/behind-proxy',
       'e2e/storefront/',

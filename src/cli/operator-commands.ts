@@ -1,6 +1,6 @@
 import { Argument, InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import { AFTER_RESOLVE } from '../client/advice.js';
+import { BEFORE_RESOLVE } from '../client/advice.js';
 import { STEP_WITH_COMPENSATION, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { addAuditCommand } from './audit/command.js';
@@ -123,7 +123,7 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
   addAction(
     'resolve',
     'Stop retrying a stuck compensation, or clear money-kept, to settle it by other means.',
-    `${AFTER_RESOLVE}
+    `${BEFORE_RESOLVE}
 
 Example:
   npx order-saga ops resolve ORD-0190… payment --who ada --paid-outside --why "bank transfer"`,

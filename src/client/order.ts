@@ -1,3 +1,4 @@
+import { declaredNameOf } from '../domain/added-steps.js';
 import type { CancelCause } from '../domain/money-gone.js';
 import { isHold } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
@@ -37,6 +38,12 @@ export const actionOf = (one: Intervention & { readonly paidOutside?: boolean })
 /** A step's state, or `waiting` while it waits for an outside event. */
 export const stateOf = (step: StepRecord | undefined): string =>
   step?.state === 'running' && isWaiting(step) ? 'waiting' : (step?.state ?? 'pending');
+
+/** What a shop calls a step that it has added: `custom#gift-card` is "gift card", and `check#fraud` is "fraud check". */
+export function shopNameOf(step: string): string {
+  const name = step.replace(/^[^#]*#/, '').replaceAll('-', ' ');
+  return declaredNameOf(step) === 'check' && !/\bcheck\b/.test(name) ? `${name} check` : name;
+}
 
 /** A step's verbs in this order. With manual capture the payment is a hold, until the capture may have charged it. */
 export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {

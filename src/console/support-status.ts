@@ -1,4 +1,4 @@
-import { stateOf } from '../client/order.js';
+import { shopNameOf, stateOf } from '../client/order.js';
 import { isAddedStep } from '../domain/added-steps.js';
 import { rulesOutRefunds } from '../domain/dispute.js';
 import type { OrderDocument } from './documents.js';
@@ -24,5 +24,5 @@ export function supportStatus(order: OrderDocument): readonly [label: string, to
   if (status !== 'processing' || order.cancelRequest !== null) return ['Cancelling', 'busy'];
   const waiting = steps.find((step) => stateOf(step) === 'waiting')?.name;
   if (waiting === undefined) return ['Processing', 'busy'];
-  return [`Waiting for ${waiting === 'payment' ? 'customer' : waiting}`, 'busy'];
+  return [`Waiting for ${waiting === 'payment' ? 'customer' : shopNameOf(waiting)}`, 'busy'];
 }

@@ -16,7 +16,11 @@ export async function fullDiskUnder(dataDir: string): Promise<string | undefined
   return isFull ? `The disk under DATA_DIR (${dataDir}) is full.` : undefined;
 }
 
-/** Reports it now, and whenever the disk fills up again. Temporal keeps running, so no exit would tell. @returns a function that stops it. */
+/**
+ * Reports it now, and whenever the disk fills up again. Temporal keeps running, so no exit would tell.
+ *
+ * @returns a function that stops it.
+ */
 export async function watchDisk(dataDir: string, say: (line: string) => void): Promise<() => void> {
   let wasFull = false;
   const look = async (): Promise<void> => {

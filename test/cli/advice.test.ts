@@ -60,10 +60,10 @@ const explained = (evidence: Evidence): string =>
 
 describe('the CLI’s advice after a resolve', () => {
   for (const [state, fields, advice] of [
-    ['stuck', {}, /Do not return the money by hand while the step is stuck/],
-    ['done', {}, /The service succeeded before the resolve\. Do not return the money/],
-    ['resolved', {}, /Unless someone already has, return the money by hand/],
-    ['resolved', { outcomeUnknown: true }, /The outcome is unknown\. Check the provider/],
+    ['stuck', {}, /Wait: a call may be in flight/],
+    ['done', {}, /Pay nothing: the provider has refunded it/],
+    ['resolved', {}, /Pay \S+ now, as one refund/],
+    ['resolved', { outcomeUnknown: true }, /Check the provider first: a call may have refunded it/],
   ] as const) {
     it(`follows the runbook for ${state} ${JSON.stringify(fields)}`, () => {
       const order = withSteps(step('payment', { compensationState: state, ...RESOLVE, ...fields }));
@@ -92,7 +92,7 @@ describe('the CLI’s advice after a resolve', () => {
 
       for (const text of [shown, explained(order)]) {
         assert.match(text, /not known to have been charged/);
-        assert.doesNotMatch(text, /return the money by hand|settled by an operator/);
+        assert.doesNotMatch(text, /Pay \S+ now|settled by an operator/);
       }
     });
   }

@@ -87,7 +87,7 @@ describe('explain and doctor', () => {
         said.out,
         action === 'retry'
           ? /compensation is retried now/
-          : /Wait until the step is no longer stuck/,
+          : /is stored\.\n(Wait:|Pay \S+ now,) [^\n]+\n$/,
       );
       await ended(stack, orderId);
 

@@ -159,7 +159,7 @@ describe('the command line, after the order', () => {
     assert.match(out, /needs an operator +refund-stuck\n.*refunded +¥1,000\n.*Refunded ¥1,000\n$/s);
     assert.match(err, /retry-refund .* --step restock /);
     assert.match((await resolve('refund')).err, /409 refund-not-stuck/);
-    assert.match((await resolve('restock')).out, /Wait until the step is no longer stuck/);
+    assert.match((await resolve('restock')).out, /is stored\.\n(Wait:|Put the returned items)/);
     await until(async () => (await refundsOf(orderId))[0]?.status === 'succeeded');
     const order = jsonOf(await run('status', orderId, '--json'));
     assert.deepEqual([order['attention'], order['amountRefunded']], [[], 1000]);

@@ -438,7 +438,8 @@ describe('support console', function () {
     await act('Resolve', 'the provider is down');
 
     await moneyIs('$45.00 resolved by an operator, outcome unknown: check the provider');
-    await sees(entries(), 'Refund resolved by an operator', 'Check the provider');
+    await sees(entries(), 'Refund resolved by an operator');
+    await sees(page.locator('.instruction'), 'Check the provider first');
     await checkPage(page, 'outcome-unknown');
   });
 

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { shopStepActivities } from '../../src/activities/checks-and-steps.js';
 import { postStep } from '../../src/activities/downstream.js';
-import { adviceFor } from '../../src/client/advice.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { detailsOf, shownDetailsOf } from '../../src/orders/steps.js';
 import { parseConfig } from '../../src/platform/config.js';
@@ -66,15 +65,5 @@ describe('a step of ORDER_STEPS', () => {
 
   it('takes no code from a pending response', async () => {
     assert.deepEqual(await resultOf(202, { status: 'pending', code: 'queued' }), pending());
-  });
-
-  it('is not to be reversed by hand, unchecked, if it was never called', () => {
-    const step = { name: 'custom#gift', key: 'k', compensationKey: 'c' };
-    const advice = adviceFor(
-      { ...step, state: 'pending', compensationState: 'resolved' },
-      'compensationState',
-    );
-
-    assert.match(advice ?? '', /not known to have taken effect/);
   });
 });

@@ -1,19 +1,29 @@
-import { adviceFor, compensationAdvice, moneyAdvice, refundAdvice } from '../../client/advice.js';
+import { moneyAdvice } from '../../client/advice.js';
+import type { OrderFacts } from '../../client/instructions.js';
 import { actionOf, actorOf, money, stateOf, verbsOf } from '../../client/order.js';
 import { isAddedStep } from '../../domain/added-steps.js';
 import { unitsInWords } from '../../domain/items.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import { returnsGoods } from '../../domain/refund.js';
 import { documentOfAction, documentOfRow, documentOfStep } from '../../orders/documents.js';
-import type { RefundDocument, StepDocument } from '../../orders/documents.js';
+import type { StepDocument } from '../../orders/documents.js';
 import { refundDocuments } from '../../orders/refund-documents.js';
 import { stepsOf } from '../../orders/steps.js';
 import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
 import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
-import { detailLines, errorLines, paintedStatus } from '../orders/order-text.js';
-import { paintedRefundStatus, refundLines as listedRefundLines } from '../orders/refund-text.js';
+import {
+  compensationAdvice,
+  detailLines,
+  errorLines,
+  paintedStatus,
+} from '../orders/order-text.js';
+import {
+  paintedRefundStatus,
+  refundAdvice,
+  refundLines as listedRefundLines,
+} from '../orders/refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import type {
@@ -33,6 +43,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
   const { order, others, refunds } = evidence;
   const ui = { namespace: '', temporalUiUrl: undefined };
   const [document, listed] = [documentOfRow(ui, order), refundDocuments(ui, order, refunds)];
+  const facts = { order: document, refunds: listed };
   const atProvider = listed.filter(({ refundId }) => !refunds.some(({ id }) => id === refundId));
   const added = document.steps.filter(({ name }) => isAddedStep(name));
   const head = (title: string): string => paint('bold', title);
@@ -63,23 +74,14 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     head('Workflow'),
     ...indented(workflowLines(evidence)),
     head('Payment'),
-    ...indented([...stepLines(evidence, 'payment'), ...chargeLines(evidence)].map(plain)),
+    ...indented([...stepLines(evidence, facts, 'payment'), ...chargeLines(evidence)].map(plain)),
     head('Inventory'),
-    ...indented(stepLines(evidence, 'inventory').map(plain)),
+    ...indented(stepLines(evidence, facts, 'inventory').map(plain)),
     ...(added.length > 0 ? [head('Added steps, as the order has recorded them')] : []),
-    ...indented(added.flatMap(addedStepLines).map(plain)),
+    ...indented(added.flatMap((step) => addedStepLines(step, facts)).map(plain)),
     ...(listed.length > 0 ? [head('Refunds')] : []),
-    ...indented(
-      refunds.flatMap((refund) =>
-        refundLines(
-          terminal,
-          evidence,
-          refund,
-          listed.find(({ refundId }) => refundId === refund.id),
-        ),
-      ),
-    ),
-    ...indented(listedRefundLines(terminal, atProvider)),
+    ...indented(refunds.flatMap((refund) => refundLines(terminal, evidence, refund, facts))),
+    ...indented(listedRefundLines(terminal, atProvider, facts)),
   ];
 }
 
@@ -117,19 +119,19 @@ function workflowLine(workflowId: string, one: WorkflowEvidence | undefined): st
 }
 
 /** The state, key, calls and ledger entries of a step and its compensation. */
-function stepLines({ order, ...services }: Evidence, name: BundledStep): readonly string[] {
+function stepLines(
+  { order, ...services }: Evidence,
+  facts: OrderFacts,
+  name: BundledStep,
+): readonly string[] {
   const steps = stepsOf(order);
   const record = steps.find((step) => step.name === name);
   const capture = name === 'payment' ? steps.find((step) => step.name === 'capture') : undefined;
   const { key, compensationKey } = stepKeys(orderSaga, order.id, name);
   const { run, compensate } = verbsOf(steps.map(documentOfStep), name);
   const service = services[name];
-  const money = {
-    ...order.money,
-    amountCaptured: order.partialCapture?.amountCharged,
-    currency: order.input.currency,
-  };
-  const advice = record && compensationAdvice(record, steps, money);
+  const shown = facts.order.steps.find((step) => step.name === name);
+  const advice = shown && compensationAdvice(shown, facts);
   return [
     ...table([
       callRow(service, run, stateOf(record), key),
@@ -141,7 +143,7 @@ function stepLines({ order, ...services }: Evidence, name: BundledStep): readonl
   ];
 }
 
-function addedStepLines(step: StepDocument): readonly string[] {
+function addedStepLines(step: StepDocument, facts: OrderFacts): readonly string[] {
   const { name, key, compensationState, compensationKey } = step;
   return [
     ...table([
@@ -150,7 +152,7 @@ function addedStepLines(step: StepDocument): readonly string[] {
     ]),
     ...detailLines(step),
     ...errorLines(step),
-    ...operatorLines(step, adviceFor(step, 'compensationState')),
+    ...operatorLines(step, compensationAdvice(step, facts)),
   ];
 }
 
@@ -198,8 +200,13 @@ function refundLines(
   terminal: Terminal,
   { payment, inventory }: Evidence,
   refund: RefundEvidence,
-  shown: RefundDocument | undefined,
+  facts: OrderFacts,
 ): readonly string[] {
+  const shown = facts.refunds.find(({ refundId }) => refundId === refund.id);
+  const adviceOf = ({ name }: StepRecord): string | undefined => {
+    const step = shown?.steps.find((one) => one.name === name);
+    return shown && step && refundAdvice(step, shown, facts);
+  };
   const { amountMinor, currency } = refund.input;
   const status = paintedRefundStatus(terminal, {
     status: refundStatusOf(refund),
@@ -216,7 +223,7 @@ function refundLines(
         : []),
     ]),
     ...(refund.items.length > 0 ? [`items: ${plain(unitsInWords(refund.items))}`] : []),
-    ...[repaid, restocked].flatMap((step) => operatorLines(step, refundAdvice(step, shown ?? {}))),
+    ...[repaid, restocked].flatMap((step) => operatorLines(step, adviceOf(step))),
   ];
   return [
     `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,

@@ -1,12 +1,13 @@
-import { AFTER_RESOLVE, AFTER_STOCK_RESOLVE } from '../../client/advice.js';
+import { moneyAdvice } from '../../client/advice.js';
 import { slugOf } from '../../client/errors.js';
 import type { ApiResponse } from '../../client/index.js';
+import { compensationInstruction } from '../../client/instructions.js';
 import { orderPath } from '../../client/paths.js';
 import type { StepName } from '../../workflows/order-saga.js';
 import type { Context } from '../command.js';
 import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
+import { printInstruction } from './after-resolve.js';
 import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.js';
 import type { Api, AskOptions, OperatorAction } from './shop.js';
 
@@ -47,22 +48,15 @@ export async function settle(
   const api = await apiFor(context, 'operator');
   const accepted = await sendAction(api, action, orderId, step, details);
   if (terminal.json) terminal.out(JSON.stringify(accepted));
-  else {
-    const { status, warning } = accepted;
-    const afterResolve = step === 'payment' ? AFTER_RESOLVE : AFTER_STOCK_RESOLVE;
-    const advice =
-      typeof warning === 'string'
-        ? plain(warning)
-        : status === 'cancelled'
-          ? 'Return the money by other means.'
-          : afterResolve;
-    terminal.out(
-      action === 'retry'
-        ? `${orderId}: the ${step} compensation is retried now.`
-        : `${orderId}: the resolve of the ${step} compensation is stored. ${advice}`,
-    );
-    const next = action === 'retry' ? 'watch' : 'status';
-    terminal.note(`Next: npx order-saga ${next} ${orderId} --operator`);
+  else if (action === 'retry') {
+    terminal.out(`${orderId}: the ${step} compensation is retried now.`);
+    terminal.note(`Next: npx order-saga watch ${orderId} --operator`);
+  } else {
+    terminal.out(`${orderId}: the resolve of the ${step} compensation is stored.`);
+    await printInstruction(api, orderId, accepted['warning'], (facts) => {
+      const resolved = facts.order.steps.find(({ name }) => name === step);
+      return (resolved && compensationInstruction(resolved, facts)) ?? moneyAdvice(facts.order)[0];
+    });
   }
   return EXIT.done;
 }

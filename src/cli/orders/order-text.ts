@@ -1,4 +1,6 @@
-import { compensationAdvice, moneyAdvice, overdueAdvice } from '../../client/advice.js';
+import { captureAdvice, moneyAdvice, overdueAdvice, whyStuck } from '../../client/advice.js';
+import { compensationInstruction, hasResolve } from '../../client/instructions.js';
+import type { OrderFacts } from '../../client/instructions.js';
 import {
   actionOf,
   actorOf,
@@ -48,8 +50,8 @@ export function orderLines(
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
-    order.steps.flatMap((step) => adviceLines(step, order)),
-    refundLines(terminal, refunds),
+    order.steps.flatMap((step) => adviceLines(step, { order, refunds })),
+    refundLines(terminal, refunds, { order, refunds }),
     [moneyStatement(order, refunds), ...moneyAdvice(order), ...keptHints(order)].map(plain),
     nextLines(order),
   ].filter((lines) => lines.length > 0);
@@ -128,9 +130,16 @@ export const errorLines = ({
       : []),
   ].map(plain);
 
-function adviceLines(step: StepDocument, order: OrderDocument): readonly string[] {
-  const advice = compensationAdvice(step, order.steps, order);
-  return advice === undefined ? [] : [`${plain(step.name)} compensation: ${advice}`];
+/** What an operator must know about a step's compensation, if anything. */
+export function compensationAdvice(step: StepDocument, facts: OrderFacts): string | undefined {
+  if (step.compensationState !== 'stuck' || hasResolve(step))
+    return compensationInstruction(step, facts);
+  return captureAdvice(step, facts.order) ?? whyStuck(step.name, step.compensationLastError);
+}
+
+function adviceLines(step: StepDocument, facts: OrderFacts): readonly string[] {
+  const advice = compensationAdvice(step, facts);
+  return advice === undefined ? [] : [plain(`${step.name} compensation: ${advice}`)];
 }
 
 const keptHints = ({ orderId, amountKept }: OrderDocument): readonly string[] =>
@@ -159,7 +168,8 @@ function nextLines(order: OrderDocument): readonly string[] {
 
 /**
  * What to do about a pending payment. Whoever has a client secret can pay or read the payment, so it is not shown.
- * Stripe's URL for 3-D Secure contains one. */
+ * Stripe's URL for 3-D Secure contains one.
+ */
 export function pendingPaymentLines(
   orderId: string,
   action: NextAction | null | undefined,

@@ -1,6 +1,6 @@
-import { hasResolve } from '../../client/advice.js';
 import { OrderSagaError } from '../../client/index.js';
 import type { CallOptions, ListParams, Order, OrderSaga } from '../../client/index.js';
+import { hasResolve } from '../../client/instructions.js';
 import { changes, timeOf } from '../../client/order.js';
 import { isPaymentPending } from '../../orders/steps.js';
 import { isFinal } from '../../saga/model/index.js';
@@ -25,7 +25,8 @@ export async function status(
   const order = await ask(api, (shop, limits) => shop.orders.get(orderId, limits));
   if (terminal.json) terminal.out(JSON.stringify(order));
   else {
-    const refunds = order.status === 'confirmed' ? await refundsOf(api, orderId) : [];
+    const mayHaveOwn = order.status === 'confirmed' || order.amountSettled !== undefined;
+    const refunds = mayHaveOwn ? await refundsOf(api, orderId) : [];
     for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
     for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);
   }

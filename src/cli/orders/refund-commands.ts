@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { AFTER_RESOLVE } from '../../client/advice.js';
+import { BEFORE_RESOLVE } from '../../client/advice.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { collectItems, minorUnits } from '../arguments.js';
 import { operatorOption, withJson, withKey } from '../command.js';
@@ -99,8 +99,10 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
 
   addAction(
     'resolve-refund',
-    `Stop retrying a stuck refund or restock, to settle it by other means. With --paid-outside, it also settles a refund that has failed. ${AFTER_RESOLVE}`,
-    `Example:
+    'Stop retrying a stuck refund or restock, to settle it by other means. With --paid-outside, it also settles a refund that has failed.',
+    `${BEFORE_RESOLVE}
+
+Example:
   npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --step refund --who ada --paid-outside --why "bank transfer"`,
   )
     .addOption(paidOutsideOption())

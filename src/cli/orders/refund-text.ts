@@ -1,4 +1,6 @@
-import { hasResolve, mayBeDuplicate, refundAdvice } from '../../client/advice.js';
+import { mayBeDuplicate, whyStuck } from '../../client/advice.js';
+import { hasResolve, refundInstruction } from '../../client/instructions.js';
+import type { OrderFacts } from '../../client/instructions.js';
 import { actionOf, actorOf, money } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
 import type { RefundDocument, StepDocument } from '../../orders/documents.js';
@@ -12,15 +14,19 @@ export const paintedRefundStatus = (
   { status, needsAttention }: Pick<RefundDocument, 'status' | 'needsAttention'>,
 ): string => (needsAttention ? paint('red', 'needs an operator') : paint(COLOURS[status], status));
 
-/** One line for each refund, with its details indented below it. */
+/**
+ * One line for each refund, with its details indented below it.
+ *
+ * @param facts of their order. Without them, each line names its own order.
+ */
 export function refundLines(
   terminal: Terminal,
   refunds: readonly RefundDocument[],
-  withOrder = false,
+  facts?: OrderFacts,
 ): readonly string[] {
   const heads = table(
     refunds.map((refund) => [
-      ...(withOrder ? [refund.orderId] : []),
+      ...(facts ? [] : [refund.orderId]),
       refund.refundId,
       paintedRefundStatus(terminal, refund),
       money(refund.amount, refund.currency),
@@ -29,11 +35,11 @@ export function refundLines(
   );
   return refunds.flatMap((refund, index) => [
     heads[index] ?? '',
-    ...detailsOf(refund).map((line) => `  ${plain(line)}`),
+    ...detailsOf(refund, facts).map((line) => `  ${plain(line)}`),
   ]);
 }
 
-function detailsOf(refund: RefundDocument): string[] {
+function detailsOf(refund: RefundDocument, facts: OrderFacts | undefined): string[] {
   const { origin, reason, pendingReason, warning, failureCode, who, operator } = refund;
   const { items, steps } = refund;
   const actor = who ?? operator;
@@ -45,14 +51,18 @@ function detailsOf(refund: RefundDocument): string[] {
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
     items.length > 0 && `items: ${unitsInWords(items)}`,
     failureCode && `failure code: ${failureCode}`,
-    ...steps.flatMap((step) => stepDetailsOf(step, refund)),
+    ...steps.flatMap((step) => stepDetailsOf(step, refund, facts)),
     steps.length === 0 && warning,
   ].filter((line): line is string => Boolean(line));
 }
 
-function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | undefined)[] {
+function stepDetailsOf(
+  step: StepDocument,
+  refund: RefundDocument,
+  facts: OrderFacts | undefined,
+): (string | undefined)[] {
   const { name, state, lastError, interventions = [] } = step;
-  const advice = refundAdvice(step, refund);
+  const advice = refundAdvice(step, refund, facts);
   const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
   return [
     isNotable ? `${name}: ${state}` : undefined,
@@ -60,6 +70,19 @@ function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | un
     ...interventions.map((one) => `${actionOf(one)} at ${one.at} by ${actorOf(one)}: ${one.why}`),
     advice,
   ];
+}
+
+/** What an operator must know about a step of a refund, if anything. */
+export function refundAdvice(
+  step: StepDocument,
+  refund: RefundDocument,
+  facts: Partial<OrderFacts> = {},
+): string | undefined {
+  return (
+    refundInstruction(step, refund, facts) ??
+    (step.name === 'refund' ? refund.warning : undefined) ??
+    (step.state === 'stuck' ? whyStuck(step.name, step.lastError) : undefined)
+  );
 }
 
 /** The command that an operator runs next, if the refund has a stuck step that can be retried. */

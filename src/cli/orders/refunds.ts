@@ -1,15 +1,12 @@
-import {
-  AFTER_RESOLVE,
-  AFTER_STOCK_RESOLVE,
-  mayBeDuplicate,
-  RETRY_PAYS_BOTH,
-} from '../../client/advice.js';
+import { mayBeDuplicate, RETRY_PAYS_BOTH } from '../../client/advice.js';
+import { hasResolve, refundInstruction, resolvesOf } from '../../client/instructions.js';
+import type { OrderFacts } from '../../client/instructions.js';
 import type { RefundResult } from '../../client/index.js';
 import { money } from '../../client/order.js';
 import { refundPath } from '../../client/paths.js';
 import { unitsInWords } from '../../domain/items.js';
 import type { OrderItem } from '../../domain/order.js';
-import type { RefundDocument } from '../../orders/documents.js';
+import type { RefundDocument, StepDocument } from '../../orders/documents.js';
 import type { Context } from '../command.js';
 import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
@@ -17,6 +14,7 @@ import { plain } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 import { keyedJson, withKey } from './keyed-options.js';
 import type { KeyedOptions } from './keyed-options.js';
+import { factsOf, printInstruction } from './after-resolve.js';
 import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
 import { apiFor, ask, asRejection, callerOf, requireOperator } from './shop.js';
 import type { Api, AsOperator, OperatorAction } from './shop.js';
@@ -114,8 +112,8 @@ export async function listRefunds(
   options: AsOperator,
 ): Promise<ExitCode> {
   const api = await apiFor(context, callerOf(options));
-  const refunds = await ask(api, (shop, options) => shop.refunds.list(orderId, options));
-  return showList(context.terminal, refunds, false);
+  const facts = await factsOf(api, orderId);
+  return showList(context.terminal, facts.refunds, facts);
 }
 
 /** `ops list-refunds`: the refunds of all tenants that need an operator. */
@@ -126,20 +124,20 @@ export async function listStuckRefunds(context: Context): Promise<ExitCode> {
   if (refunds.length >= MAX_STUCK_REFUNDS) {
     context.terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
   }
-  return showList(context.terminal, refunds, true);
+  return showList(context.terminal, refunds);
 }
 
 function showList(
   terminal: Terminal,
   refunds: readonly RefundDocument[],
-  withOrder: boolean,
+  facts?: OrderFacts,
 ): ExitCode {
   if (terminal.json) {
     terminal.out(JSON.stringify({ refunds }));
     return EXIT.done;
   }
   if (refunds.length === 0) terminal.note('There are no such refunds.');
-  for (const line of refundLines(terminal, refunds, withOrder)) terminal.out(line);
+  for (const line of refundLines(terminal, refunds, facts)) terminal.out(line);
   const [hint] = refunds.flatMap(retryRefundHints);
   if (hint !== undefined) terminal.note(hint);
   return EXIT.done;
@@ -170,23 +168,26 @@ export async function settleRefund(
     terminal.out(JSON.stringify(accepted));
     return EXIT.done;
   }
-  terminal.out(
-    action === 'retry'
-      ? `${refundId}: the stuck call is repeated now, under the same key.`
-      : `${refundId}: the resolve is stored. ${adviceAfterResolve(accepted, paidOutside === true)}`,
-  );
-  if (action === 'retry' && mayBeDuplicate(accepted)) terminal.out(RETRY_PAYS_BOTH);
-  terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
+  if (action === 'retry') {
+    terminal.out(`${refundId}: the stuck call is repeated now, under the same key.`);
+    if (mayBeDuplicate(accepted)) terminal.out(RETRY_PAYS_BOTH);
+    terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
+    return EXIT.done;
+  }
+  terminal.out(`${refundId}: the resolve is stored.`);
+  await printInstruction(api, orderId, accepted['warning'], (facts) => {
+    const refund = facts.refunds.find((one) => one.refundId === refundId);
+    const resolved = refund && lastResolved(refund);
+    return resolved && refundInstruction(resolved, refund, facts);
+  });
   return EXIT.done;
 }
 
-function adviceAfterResolve(
-  { status, warning, steps = [] }: Partial<RefundDocument>,
-  paidOutside: boolean,
-): string {
-  if (typeof warning === 'string') return plain(warning);
-  // A refund that was settled before is `succeeded` too, while its restock can still be resolved.
-  if (paidOutside && status === 'succeeded') return 'Return the money by other means.';
-  const isRestock = steps.some(({ name, state }) => name === 'restock' && state === 'stuck');
-  return isRestock ? AFTER_STOCK_RESOLVE : AFTER_RESOLVE;
+/** A refund and its restock can each have a resolve, in either order. */
+function lastResolved({ steps }: RefundDocument): StepDocument | undefined {
+  const timeOf = (step: StepDocument): string => resolvesOf(step).at(-1)?.at ?? '';
+  return steps
+    .filter(hasResolve)
+    .sort((one, other) => timeOf(one).localeCompare(timeOf(other)))
+    .at(-1);
 }

@@ -1,4 +1,5 @@
-import { hasResolve, mayBeDuplicate } from '../../client/advice.js';
+import { mayBeDuplicate } from '../../client/advice.js';
+import { hasResolve } from '../../client/instructions.js';
 import { slugOf } from '../../client/errors.js';
 import { refundPath } from '../../client/paths.js';
 import type { RefundDocument } from '../../orders/documents.js';

@@ -31,7 +31,6 @@ export function keptMoney({ orderId, amountKept, currency }: OrderDocument): Stu
       step: 'payment',
       lastError: undefined,
       lastAction: undefined,
-      advice: undefined,
     },
   ];
 }
@@ -77,7 +76,6 @@ export function FailedRefundNotice({ refund, onResolve }: FailedRefundNoticeProp
     step: 'refund',
     lastError: undefined,
     lastAction: undefined,
-    advice: undefined,
   };
   return (
     <div class="card">

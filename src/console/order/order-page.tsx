@@ -11,13 +11,14 @@ import type { Tokens } from '../tokens.js';
 import { CancelDialog } from './cancel-dialog.js';
 import type { DialogProps } from './confirm-dialog.js';
 import { FailedDelivery } from './failed-delivery.js';
+import { InstructionNotices } from './instruction-notices.js';
 import {
   DisputeNotice,
   FailedRefundNotice,
   KeptNotice,
   unreplacedRefunds,
 } from './money-notices.js';
-import { Customer, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
+import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
 import { RedactDialog } from './redact-dialog.js';
 import { RefundDialog } from './refund-dialog.js';
 import { StuckDialog } from './stuck-dialog.js';
@@ -63,7 +64,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   const allStuck = [
     ...stuckCompensations(order, refunds),
     ...refunds.flatMap((one) => stuckRefundSteps(one, order)),
-  ];
+  ].filter(({ hasResolve }) => !hasResolve);
   // A cancelled order shows its failed refunds as `money-kept`.
   const failed =
     order.status === 'confirmed' && canOperate(tokens)
@@ -91,6 +92,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             <Status order={order} />
           </h1>
           <p class="money">{moneyStatement(order, refunds)}</p>
+          <Expiry order={order} />
         </div>
         {canChange && order.status === 'processing' && (
           <button
@@ -116,6 +118,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       </p>
       <Failure text={failure && `This page may be out of date. ${failure}`} />
       {isOverdue(order) && <OverdueNotice order={order} refunds={refunds} />}
+      <InstructionNotices order={order} refunds={refunds} />
       <DisputeNotice order={order} />
       <KeptNotice
         order={order}

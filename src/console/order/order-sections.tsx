@@ -1,11 +1,11 @@
 /** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
-import { detailTexts } from '../../client/order.js';
+import { detailTexts, shopNameOf } from '../../client/order.js';
 import type { DeliveryDocument, OrderDocument } from '../documents.js';
 import { Facts, Folded, Time } from '../labels.js';
 import { LINKS } from '../route.js';
 import { unitsOf } from './returned-items.js';
-import { reasonText } from './timeline.js';
+import { reasonText, stepName } from './timeline.js';
 import type { Entry } from './timeline.js';
 
 interface OrderProps {
@@ -18,6 +18,17 @@ export function Card(props: { readonly title: string; readonly children: Compone
       <h2>{props.title}</h2>
       {props.children}
     </section>
+  );
+}
+
+/** When the order is cancelled if its wait goes on. */
+export function Expiry({ order: { status, cancelRequest, steps } }: OrderProps) {
+  const expiresAt = steps.find((step) => step.expiresAt !== undefined)?.expiresAt;
+  if (expiresAt === undefined || status !== 'processing' || cancelRequest !== null) return null;
+  return (
+    <p class="expiry">
+      The wait expires on <Time at={expiresAt} />. The order is then cancelled.
+    </p>
   );
 }
 
@@ -75,7 +86,7 @@ export function Customer({
           Ordered: <Time at={order.createdAt} />,
           'Cancel reason': reason && reasonText(reason),
           'Decline reason': failure?.declineCode && reasonText(failure.declineCode),
-          'Rejected by': failure?.step,
+          'Rejected by': failure?.step && shopNameOf(failure.step),
           'Rejection code': failure?.code,
           'Out of stock': failure?.skus?.join(', '),
         }}
@@ -129,13 +140,13 @@ export function Items({ order: { status, items, returnable } }: OrderProps) {
 }
 
 /** What the shop's own checks and steps have reported, such as a tracking number. */
-export function StepDetails({ order: { steps } }: OrderProps) {
-  return steps
+export function StepDetails({ order }: OrderProps) {
+  return order.steps
     .filter((step) => detailTexts(step).length > 0)
     .map((step) => (
       <Card
         key={step.name}
-        title={`${step.name}${step.compensationState === 'done' ? ' (compensated)' : ''}`}
+        title={`${stepName(order, step)}${step.compensationState === 'done' ? ' (compensated)' : ''}`}
       >
         <Facts facts={Object.fromEntries(detailTexts(step))} />
       </Card>

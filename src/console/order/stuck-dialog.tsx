@@ -1,8 +1,8 @@
 import {
-  AFTER_RESOLVE,
-  AFTER_STOCK_RESOLVE,
+  BEFORE_RESOLVE,
   mayBeDuplicate,
   RETRY_PAYS_BOTH,
+  unreadWarningIn,
 } from '../../client/advice.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { RefundDocument } from '../../orders/documents.js';
@@ -33,7 +33,9 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
     });
     // The API has read the payment again, so it may know more than this page did.
     const warning =
-      action === 'retry' ? mayBeDuplicate(accepted) && RETRY_PAYS_BOTH : accepted.warning;
+      action === 'retry'
+        ? mayBeDuplicate(accepted) && RETRY_PAYS_BOTH
+        : unreadWarningIn(accepted.warning);
     return `The ${action} was requested.${warning ? ` ${warning}` : ''}`;
   };
   return (
@@ -76,7 +78,7 @@ function WayField() {
   );
 }
 
-function consequenceOf({ isMoney, isKept, hasFailed, paysBoth }: Stuck, action: Action): string {
+function consequenceOf({ isKept, hasFailed, paysBoth }: Stuck, action: Action): string {
   if (hasFailed)
     return 'This moves no money, and you cannot reverse it. The amount then counts as refunded, so return it outside the provider, such as by bank transfer.';
   if (isKept)
@@ -85,6 +87,5 @@ function consequenceOf({ isMoney, isKept, hasFailed, paysBoth }: Stuck, action: 
     if (paysBoth) return RETRY_PAYS_BOTH;
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
   }
-  const next = isMoney ? `It moves no money. ${AFTER_RESOLVE}` : AFTER_STOCK_RESOLVE;
-  return `This stops all further attempts, and you cannot reverse it. ${next}`;
+  return BEFORE_RESOLVE;
 }

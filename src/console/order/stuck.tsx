@@ -1,16 +1,11 @@
 /** What needs an operator on an order's page, and what they can do about it. */
-import {
-  adviceFor,
-  compensationAdvice,
-  mayBeDuplicate,
-  overdueAdvice,
-} from '../../client/advice.js';
-import { isAddedStep } from '../../domain/added-steps.js';
+import { captureAdvice, mayBeDuplicate, overdueAdvice, whyStuck } from '../../client/advice.js';
+import { hasResolve } from '../../client/instructions.js';
 import { paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { Intervention } from '../../saga/model/index.js';
-import type { OrderDocument, RefundDocument } from '../documents.js';
+import type { OrderDocument, RefundDocument, StepDocument } from '../documents.js';
 import { Folded, Time } from '../labels.js';
 import { compensationName } from './timeline.js';
 
@@ -31,11 +26,23 @@ export interface Stuck {
   /** The path that takes `/retry` and `/resolve`. */
   readonly path: string;
   readonly step: string;
-  /** Set if a resolve is stored, after which the step takes no other action. */
-  readonly advice: string | undefined;
+  /** If so, the step takes no other action. */
+  readonly hasResolve?: boolean;
   /** Why a retry, or paying by other means, could return the money twice. */
   readonly warning?: string | undefined;
 }
+
+export const compensationTitle = (order: OrderDocument, step: StepDocument): string =>
+  compensationName(order, step) +
+  (step.name === 'payment' ? ` of ${formatMoney(order.amount, order.currency)}` : '');
+
+export const refundStepTitle = (
+  { amount, currency }: RefundDocument,
+  step: StepDocument,
+): string =>
+  amount === 0
+    ? 'Restock of the returned items'
+    : `${step.name === 'refund' ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`;
 
 export function stuckCompensations(
   order: OrderDocument,
@@ -44,16 +51,16 @@ export function stuckCompensations(
   const steps = order.steps.filter(({ compensationState }) => compensationState === 'stuck');
   return steps.map((step) => {
     const isMoney = step.name === 'payment';
-    const amount = isMoney ? ` of ${formatMoney(order.amount, order.currency)}` : '';
+    const warning = isMoney ? paymentWarning(refunds, order.dispute, order.currency) : undefined;
     return {
-      name: compensationName(order, step) + amount,
+      name: compensationTitle(order, step),
       isMoney,
       lastError: step.compensationLastError,
       lastAction: step.interventions?.at(-1),
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
-      advice: compensationAdvice(step, order.steps, order),
-      warning: isMoney ? paymentWarning(refunds, order.dispute, order.currency) : undefined,
+      hasResolve: hasResolve(step),
+      warning: captureAdvice(step, order) ?? warning,
     };
   });
 }
@@ -62,22 +69,19 @@ export function stuckRefundSteps(
   refund: RefundDocument,
   { dispute }: Partial<OrderDocument> = {},
 ): Stuck[] {
-  const { orderId, refundId, amount, currency } = refund;
+  const { orderId, refundId, currency } = refund;
   const steps = refund.steps.filter(({ state }) => state === 'stuck');
   return steps.map((step) => {
     const isMoney = step.name === 'refund';
     return {
-      name:
-        amount === 0
-          ? 'Restock of the returned items'
-          : `${isMoney ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`,
+      name: refundStepTitle(refund, step),
       isMoney,
       paysBoth: mayBeDuplicate(refund),
       lastError: step.lastError,
       lastAction: step.interventions?.at(-1),
       path: `/orders/${orderId}/refunds/${refundId}`,
       step: step.name,
-      advice: adviceFor(step, 'state'),
+      hasResolve: hasResolve(step),
       warning: isMoney ? (refund.warning ?? paymentWarning([], dispute, currency)) : undefined,
     };
   });
@@ -90,11 +94,11 @@ interface StuckNoticeProps {
 }
 
 export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
-  const { name, lastError, lastAction, advice, warning } = stuck;
+  const { name, step, lastError, lastAction, paysBoth, warning } = stuck;
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
-      <p>The {serviceOf(stuck)} service has not confirmed it.</p>
+      {!paysBoth && <p>{whyStuck(step, lastError)}</p>}
       {warning !== undefined && <p>{warning}</p>}
       {/* The order does not say whether a retry is in flight or has failed. */}
       {lastAction?.action === 'retry' && (
@@ -104,9 +108,7 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
         </p>
       )}
       {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
-      {advice !== undefined ? (
-        <p>{advice}</p>
-      ) : canOperate ? (
+      {canOperate ? (
         <div class="buttons">
           <button type="button" class="primary" onClick={() => onAction('retry')}>
             Retry
@@ -120,11 +122,6 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
       )}
     </div>
   );
-}
-
-function serviceOf({ step, isMoney }: Stuck): string {
-  if (isAddedStep(step)) return step;
-  return isMoney ? 'payment' : 'inventory';
 }
 
 interface OverdueNoticeProps {

@@ -1,8 +1,9 @@
 /** Puts everything that happened to an order into one list. */
-import { compensationAdvice, refundAdvice } from '../../client/advice.js';
-import { causeText, verbsOf } from '../../client/order.js';
+import { causeText, shopNameOf, verbsOf } from '../../client/order.js';
+import { isShopStep } from '../../domain/added-steps.js';
 import { unitsInWords } from '../../domain/items.js';
 import { formatMoney } from '../../domain/money.js';
+import { reportsRejection } from '../../domain/rejections.js';
 import { isFinal } from '../../saga/model/index.js';
 import { labelsOf } from '../../workflows/order-saga.js';
 import type {
@@ -39,6 +40,14 @@ const RESULTS: Readonly<Record<string, readonly [string, Tone]>> = {
   resolved: ['resolved by an operator', 'calm'],
 };
 
+const resultOf = (
+  state: string,
+  lastError: string | undefined,
+): readonly [string, Tone] | undefined =>
+  state === 'stuck' && reportsRejection(lastError)
+    ? ['rejected: needs an operator', 'bad']
+    : RESULTS[state];
+
 const WAITS_FOR: Readonly<Record<string, string>> = {
   payment: 'the customer',
   refund: 'the provider',
@@ -47,11 +56,17 @@ const WAITS_FOR: Readonly<Record<string, string>> = {
 const REASONS: Readonly<Record<string, string>> = {
   'order-cancelled': 'Cancelled on request',
   'resolved-by-operator': 'Resolved by an operator',
+  'order-rejected': 'Rejected by the shop',
+  'check-unavailable': "One of the shop's checks was unavailable",
+  'custom-unavailable': "One of the shop's services was unavailable",
+  'custom-expired': 'Nobody decided in time',
 };
 
 /** `out-of-stock` is "Out of stock". */
 export const reasonText = (reason: string): string =>
-  REASONS[reason] ?? reason.charAt(0).toUpperCase() + reason.slice(1).replace(/[-_]/g, ' ');
+  REASONS[reason] ?? capitalized(reason.replace(/[-_]/g, ' '));
+
+const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Newest first. */
 export function timelineOf(
@@ -109,11 +124,11 @@ function ofCancel({ cancelRequest: request, tenant }: OrderDocument): Entry[] {
   return [{ at: request.at, title: 'Cancel requested', tone: 'calm', facts }];
 }
 
-function ofStep(name: string, step: StepDocument, advice?: string): Entry[] {
+function ofStep(name: string, step: StepDocument, warning?: string): Entry[] {
   const { state, waitingSince, startedAt, endedAt, attempts = 1 } = step;
-  const [result, tone] = RESULTS[state] ?? [];
+  const [result, tone] = resultOf(state, step.lastError) ?? [];
   if (result === undefined || tone === undefined) return [];
-  const facts = { 'What to do': advice };
+  const facts = { Warning: warning };
   const details = {
     Attempts: attempts > 1 ? attempts : undefined,
     'Last error': step.lastError,
@@ -121,13 +136,14 @@ function ofStep(name: string, step: StepDocument, advice?: string): Entry[] {
   };
   const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, facts, details };
   if (waitingSince === undefined) return [end];
-  const whom = WAITS_FOR[step.name] ?? 'its service';
-  const wait = { at: waitingSince, title: `${name} waiting for ${whom}` };
+  const whom = WAITS_FOR[step.name];
+  const title = whom ? `${name} waiting for ${whom}` : `Waiting for ${shopNameOf(step.name)}`;
+  const wait = { at: waitingSince, title };
   return state === 'running' ? [{ ...end, ...wait }] : [{ ...wait, tone: 'calm' }, end];
 }
 
 function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
-  const [result, tone] = RESULTS[step.compensationState] ?? [];
+  const [result, tone] = resultOf(step.compensationState, step.compensationLastError) ?? [];
   if (result === undefined || tone === undefined) return [];
   const name = compensationName(order, step);
   const title =
@@ -138,7 +154,6 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
     at: step.compensationEndedAt ?? step.compensationStartedAt,
     title: `${title} (compensation)`,
     tone,
-    facts: { 'What to do': compensationAdvice(step, order.steps, order) },
     details: { 'Last error': step.compensationLastError, Key: step.compensationKey },
   };
   return withActions(name, step, [entry], step.compensationState === 'stuck');
@@ -181,7 +196,8 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
     const entries = ofStep(
       what,
       isInFlight ? { ...step, state: 'running' } : step,
-      refundAdvice(step, refund),
+      // Any other warning has a notice above the timeline.
+      step.name === 'refund' && step.state === 'done' ? refund.warning : undefined,
     );
     return withActions(what, step, entries, step.state === 'stuck');
   });
@@ -230,12 +246,14 @@ function ofDelivery(delivery: DeliveryDocument): Entry[] {
 const isManualCapture = ({ steps }: OrderDocument): boolean =>
   steps.some(({ name }) => name === 'capture');
 
-function stepName(order: OrderDocument, { name }: StepDocument): string {
+export function stepName(order: OrderDocument, { name }: StepDocument): string {
   if (name === 'payment') return isManualCapture(order) ? 'Authorization' : 'Payment';
+  if (isShopStep(name)) return capitalized(shopNameOf(name));
   return name === 'inventory' ? 'Stock reservation' : labelsOf(name).run;
 }
 
 export function compensationName(order: OrderDocument, { name }: StepDocument): string {
+  if (isShopStep(name)) return `Reversal of ${shopNameOf(name)}`;
   return name === 'inventory' ? 'Stock release' : verbsOf(order.steps, name).compensate;
 }
 

@@ -1,9 +1,7 @@
 /** What a downstream response means. One that fits nothing here leaves the outcome unknown, and is retried. */
 import { ORDER_LIMITS } from '../../domain/limits.js';
+import { isDefiniteProblem, isDefiniteStatus } from '../../domain/rejections.js';
 import type { Body, ServiceResponse } from './response.js';
-
-/** 4xx statuses that do not say whether the call took effect, or that an operator can fix. */
-const RETRIED_STATUSES = new Set([401, 403, 407, 408, 421, 425, 429]);
 
 /** Values of a `status` or `state` field that agree with a success. */
 export const SUCCESS =
@@ -49,13 +47,9 @@ export const outcomeOf = ({ status, body }: ServiceResponse): unknown =>
 export function isDefiniteError(response: ServiceResponse): boolean {
   const { status, problem, body } = response;
   // The two differ if a gateway has changed the status (RFC 9457, 5).
-  const statuses = typeof body?.['status'] === 'number' ? [status, body['status']] : [status];
-  if (problem === undefined || !statuses.every(isDefiniteStatus)) return false;
-  return status !== 409 || problem === 'idempotency-key-reused' || problem.endsWith('-voided');
+  const own = typeof body?.['status'] === 'number' ? body['status'] : status;
+  return problem !== undefined && isDefiniteStatus(own) && isDefiniteProblem(status, problem);
 }
-
-const isDefiniteStatus = (status: number): boolean =>
-  status >= 400 && status < 500 && !RETRIED_STATUSES.has(status);
 
 /** The problem type of a business rejection, such as `payment-declined`. */
 export const rejectionOf = (response: ServiceResponse): string | undefined =>

@@ -412,10 +412,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
     await atProvider('refund-result', FAILED);
     await untilRefund('failed');
 
-    assert.match(await resolveWith('--paid-outside', '--why', 'bank'), /Return the money/);
+    assert.match(await resolveWith('--paid-outside', '--why', 'bank'), /Pay \S+ now, outside/);
     assert.match(
       await resolveWith('--why', 'counted'),
-      /is stored\. Wait until.*settle it by hand/,
+      /is stored\.\n(Wait:|Put the returned items)/,
     );
     await until(async () => !(await refund()).needsAttention);
   });

@@ -1,0 +1,49 @@
+/** Tells the operator of a resolve what to do, as the console does. */
+import { unreadWarningIn } from '../../client/advice.js';
+import { WAIT } from '../../client/instructions.js';
+import type { OrderFacts } from '../../client/instructions.js';
+import { pause } from '../../client/timing.js';
+import { CommandFailure } from '../exit-codes.js';
+import { plain } from '../terminal.js';
+import { ask } from './shop.js';
+import type { Api } from './shop.js';
+
+/** A worker takes up a resolve at once, unless a call is in flight. */
+const PATIENCE_MS = 3_000;
+
+const POLL_MS = 250;
+
+/** @param warning of the resolve's response. */
+export async function printInstruction(
+  api: Api,
+  orderId: string,
+  warning: unknown,
+  instructionOf: (facts: OrderFacts) => string | undefined,
+): Promise<void> {
+  const endMs = performance.now() + PATIENCE_MS;
+  const read = (): Promise<string> =>
+    factsOf(api, orderId).then(
+      (facts) => instructionOf(facts) ?? WAIT,
+      (error: unknown) => {
+        // The resolve is stored, so the command must not fail now.
+        if (error instanceof CommandFailure) return WAIT;
+        throw error;
+      },
+    );
+  let instruction = await read();
+  while (instruction === WAIT && performance.now() < endMs && !api.interrupted.aborted) {
+    await pause(POLL_MS, api.interrupted);
+    instruction = await read();
+  }
+  const unread = unreadWarningIn(warning);
+  if (unread !== undefined) api.terminal.out(unread);
+  api.terminal.out(plain(instruction));
+  if (instruction === WAIT) api.terminal.note(`Next: npx order-saga status ${orderId} --operator`);
+}
+
+/** The refunds are read last, so that none is missing that the order's amounts include. */
+export const factsOf = (api: Api, orderId: string): Promise<OrderFacts> =>
+  ask(api, async (shop, options) => ({
+    order: await shop.orders.get(orderId, options),
+    refunds: await shop.refunds.list(orderId, options),
+  }));

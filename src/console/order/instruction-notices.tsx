@@ -1,0 +1,61 @@
+/** What is left to do about each call that an operator has resolved. */
+import {
+  compensationInstruction,
+  refundInstruction,
+  resolvesOf,
+} from '../../client/instructions.js';
+import type { OrderFacts } from '../../client/instructions.js';
+import { actorOf } from '../../client/order.js';
+import type { StepDocument } from '../documents.js';
+import { Time } from '../labels.js';
+import { compensationTitle, refundStepTitle } from './stuck.js';
+
+export function InstructionNotices(facts: OrderFacts) {
+  const { order, refunds } = facts;
+  return (
+    <>
+      {order.steps.map((step) => (
+        <InstructionNotice
+          key={step.key}
+          title={compensationTitle(order, step)}
+          step={step}
+          instruction={compensationInstruction(step, facts)}
+        />
+      ))}
+      {refunds.flatMap((refund) =>
+        refund.steps.map((step) => (
+          <InstructionNotice
+            key={step.key}
+            title={refundStepTitle(refund, step)}
+            step={step}
+            instruction={refundInstruction(step, refund, facts)}
+          />
+        )),
+      )}
+    </>
+  );
+}
+
+interface InstructionNoticeProps {
+  readonly title: string;
+  readonly step: StepDocument;
+  readonly instruction: string | undefined;
+}
+
+function InstructionNotice({ title, step, instruction }: InstructionNoticeProps) {
+  if (instruction === undefined) return null;
+  const resolve = resolvesOf(step).at(-1);
+  return (
+    <div class="card instruction">
+      <h2>{title}</h2>
+      <p role="status">
+        <strong>{instruction}</strong>
+      </p>
+      {resolve !== undefined && (
+        <p class="quiet">
+          Resolved by <bdi>{actorOf(resolve)}</bdi> on <Time at={resolve.at} />
+        </p>
+      )}
+    </div>
+  );
+}

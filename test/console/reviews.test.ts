@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import type { Browser, Page } from 'playwright-core';
+import { startShopServices } from '../../hammer/shop-services.js';
+import type { Behavior, ShopServices } from '../../hammer/shop-services.js';
+import type { OrderDocument } from '../../src/orders/documents.js';
+import { command } from '../cli/command.js';
+import { heal } from '../support/heal.js';
+import { startStack, stopStack } from '../support/stack.js';
+import type { RunningStack } from '../support/stack.js';
+import { startBrowser } from './browser.js';
+import { checkPage, sees } from './page.js';
+
+const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
+
+describe('the console of a shop with a review', function () {
+  this.timeout(120_000);
+  let shop: ShopServices;
+  let stack: RunningStack;
+  let browser: Browser;
+  let page: Page;
+  let review: Behavior;
+
+  before(async function () {
+    this.timeout(180_000); // builds, downloads and starts on a fresh machine
+    shop = await startShopServices(({ name, isCompensation }) =>
+      name === 'points' && !isCompensation ? review : 'works',
+    );
+    const env = { ...shop.env, ORDER_STEPS: shop.env.ORDER_STEPS.replace('points=', 'review=') };
+    [stack, browser] = await Promise.all([startStack(env), startBrowser()]);
+    page = await (await browser.newContext()).newPage();
+  });
+  afterEach(() => heal(stack));
+  after(async () => {
+    await browser.close();
+    await stopStack();
+    await shop.close();
+  });
+
+  async function place(): Promise<string> {
+    const { json } = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
+    const orderId = String(json['orderId']);
+    await page.goto(`http://127.0.0.1:${stack.env['PORT']!}/#${orderId}`);
+    return orderId;
+  }
+
+  async function checkBothWidths(name: string): Promise<void> {
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({ width, height: 800 });
+      await checkPage(page, `${name}-${width}`);
+    }
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /custom#|check#/i);
+  }
+
+  it('says what an order waits for, and until when', async () => {
+    review = 'waits';
+    const orderId = await place();
+
+    await sees(page.locator('h1 .badge'), 'Waiting for review');
+    await sees(page.locator('.timeline'), 'Fraud check succeeded', 'Waiting for review');
+    const { steps } = (await stack.get(`/orders/${orderId}`)).json as OrderDocument;
+    assert.equal(
+      await page.locator('.expiry time').getAttribute('datetime'),
+      steps.find(({ name }) => name === 'custom#review')?.expiresAt,
+    );
+    await checkBothWidths('review');
+  });
+
+  it('calls a rejected refund rejected, and gives the CLI’s instruction after a resolve', async () => {
+    review = 'rejects';
+    await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
+    const orderId = await place();
+    await sees(page.locator('.stuck'), 'The payment service has rejected it');
+    await checkBothWidths('rejected');
+
+    await page.getByRole('button', { name: 'Resolve' }).click();
+    await page.getByLabel('Outside the provider').check();
+    await checkBothWidths('resolve');
+    await page.getByRole('dialog').getByLabel('Reason').fill('closed card');
+    await page.keyboard.press('Enter');
+
+    const instruction = 'Pay $45.00 now, outside the provider, unless someone already has.';
+    await sees(page.locator('.instruction'), instruction);
+    await sees(page.locator('h1 .badge'), 'Rejected');
+    assert.equal(await page.locator('.instruction, .stuck').count(), 1);
+    await checkBothWidths('resolved');
+    const { out } = await command(stack.env, ['status', orderId]);
+    assert.ok(out.includes(instruction), out);
+  });
+});
