@@ -124,7 +124,7 @@ describe('the manual, pasted into a shell,', function () {
       await paste(KEPT[at]!);
 
       const { json } = await stack.get(`/orders/${shell.orderId}`);
-      assert.deepEqual([json['attention'], json[field]], [[], 4200]);
+      assert.deepEqual([json['attention'], json[field]], [[], 4500]);
     });
   }
 

@@ -79,6 +79,9 @@ describe('the guides, pasted into a shell:', () => {
     it('shows a pending order, which an approval confirms', async () => {
       const request = take(/pm_requires_action/);
       const pending = await paste(request);
+      const reloaded = await paste(request.replace('curl', "curl -H 'Prefer: wait=10'"));
+      assert.deepEqual(reloaded, pending);
+      assert.equal((await paste(request))['type'], '/problems/request-in-progress');
 
       await settlePayment({ json: pending }, 'approve');
       await eventOf('order.confirmed', pending);

@@ -21,7 +21,7 @@ export const SECTIONS: Readonly<Record<string, Section>> = {
   'Your own Temporal; `npm start` then starts none': TEMPORAL,
   'Downstream services (docs/downstream.md)': DOWNSTREAM,
   'Payments (docs/stripe.md)': PAYMENTS,
-  'Your own checks and steps (docs/your-shop.md)': SHOP_STEPS,
+  'Your own checks and steps (docs/steps.md)': SHOP_STEPS,
   Clients: CLIENTS,
   'The `order-saga` command; without these it uses the stack that runs on DATA_DIR': COMMAND_LINE,
   Orders: ORDERS,

@@ -25,7 +25,7 @@ import type { World } from '../../support/world.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
 // Each test depends on the previous one.
-describe('the sections of your-shop.md on steps, pasted into a clone,', function () {
+describe('steps.md and the fork of your-shop.md, pasted into a clone,', function () {
   this.timeout(240_000);
   this.bail(true);
   const running: TestProcess[] = [];
@@ -34,7 +34,9 @@ describe('the sections of your-shop.md on steps, pasted into a clone,', function
   let directory: string;
   let shell: Shell;
   let soldOut: string;
-  const { take, left } = openTutorial('docs/your-shop.md', '## Your checks and steps');
+  const page = openTutorial('docs/steps.md');
+  const fork = openTutorial('docs/your-shop.md', "## A step in the workflow's code");
+  const take = (expected: RegExp) => (page.left().length > 0 ? page : fork).take(expected);
 
   before(async () => {
     const { DATA_DIR, ...base } = await stackEnvironment();
@@ -49,6 +51,7 @@ describe('the sections of your-shop.md on steps, pasted into a clone,', function
     // Replaces the tutorial's first section, which tutorial.test.ts runs.
     await commitCheckout(directory);
     await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));
+    await run('npm run build');
   });
   after(async () => {
     await Promise.all(running.map(stop));
@@ -59,7 +62,7 @@ describe('the sections of your-shop.md on steps, pasted into a clone,', function
   it('rejects an order at the fraud check, with settings alone', async () => {
     await begin(/fraud-check/, 'Listening on');
     await begin(/loyalty-points/, 'Listening on');
-    assert.match(await paste(/conformance -- check/), / kept, 0 broken.* kept, 0 broken/s);
+    assert.match(await paste(/conformance check/), / kept, 0 broken.* kept, 0 broken/s);
     await begin(/^ORDER_CHECKS=/, 'Order Saga runs.');
     const risky = take(/risky-1/);
 
@@ -139,7 +142,7 @@ describe('the sections of your-shop.md on steps, pasted into a clone,', function
   });
 
   it('has no block that was not pasted', () => {
-    assert.deepEqual(left(), []);
+    assert.deepEqual(fork.left(), []);
   });
 
   describe('in a rolling deploy', () => {

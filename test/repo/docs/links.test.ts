@@ -21,6 +21,7 @@ const PAGES = [
   'CONTRIBUTING.md',
   'SECURITY.md',
   'test/README.md',
+  'bench/README.md',
   ...DOCUMENTS,
   ...OTHER_PAGES,
 ];
