@@ -22,8 +22,9 @@ describe('the console of a shop with a review', function () {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    shop = await startShopServices(({ name, isCompensation }) =>
-      name === 'points' && !isCompensation ? review : 'works',
+    shop = await startShopServices(
+      ({ name, isCompensation }) => (name === 'points' && !isCompensation ? review : 'works'),
+      () => ({ score: 12 }),
     );
     const env = { ...shop.env, ORDER_STEPS: shop.env.ORDER_STEPS.replace('points=', 'review=') };
     [stack, browser] = await Promise.all([startStack(env), startBrowser()]);
