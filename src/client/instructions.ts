@@ -151,7 +151,7 @@ const mayBeSameMoney = (refund: RefundDocument, other: RefundDocument): boolean 
 function payNow(amount: string, step: StepDocument, order: OrderDocument | undefined): string {
   const isOutside = resolvesOf(step).at(-1)?.paidOutside ?? rulesOutRefunds(order?.dispute);
   const way = isOutside ? 'outside the provider' : "as one refund in the provider's dashboard";
-  return `Pay ${amount} now, ${way}, unless someone already has.`;
+  return `Pay ${amount} now, ${way}. Only the operator who resolved it pays, and only once.`;
 }
 
 const checkProvider = (amount: string): string =>
