@@ -58,10 +58,6 @@ export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[
   return `${statement}, dispute of ${formatMoney(dispute.amount, currency)} (${dispute.status})`;
 }
 
-/** How the `warning` of a resolve begins if the payment service did not respond. */
-export const PAYMENT_UNREAD =
-  'The payment could not be read, so look for refunds and disputes at the provider before you pay.';
-
 /** Why money that an operator returns by other means could reach the customer twice. Undefined if there is no sign. */
 export function paymentWarning(
   refunds: readonly RefundMoney[],

@@ -90,13 +90,26 @@ describe('order-saga stock, with counts and files,', () => {
 
   it('warns if a comma in a name may have moved the count', async () => {
     const header = 'sku,name,available,note\n';
-    for (const rest of ['', '\nMUG,Mug,3,', '\nMUG,Mug,3,red']) {
+    for (const rest of ['', '\nMUG,Mug,3,', '\nMUG,Mug,3,red', '\nSET-4,Bowls, 4,30,']) {
       const { exitCode, err } = await load(`${header}SET-6,Plates, 6,40,${rest}`);
 
       assert.equal(exitCode, 0);
       assert.match(err, /line 2 \("SET-6"\): available is read as 6, .* If you meant 40/);
     }
     assert.doesNotMatch((await load(`${header}SET-6,Plates,6,40,\nMUG,Mug,3,41,`)).err, /line/);
+    assert.match((await load(`${header}SET-6,Plates, 6,40\nCUP,Cup,3`)).err, /line 2 .*meant 40/);
+    assert.doesNotMatch((await load(`${header}SET-6, Plates, 6, 40\nCUP, Cup, 3`)).err, /line/);
+  });
+
+  it('names a broken row that looks like one without a count', async () => {
+    const loadQty = (file: string) => load(file, '--available-column', 'qty');
+
+    const mixed = await loadQty('sku,name,qty\nCUP,Cup,3\nMUG;Mug;0');
+    const moved = await loadQty('sku,name,note,qty,bin\nCUP,Cup,,3\nMUG,Mug, large,,0');
+
+    assert.notEqual(mixed.exitCode, 0);
+    assert.match(mixed.err, /line 3 /);
+    assert.match(moved.err, /line 3 \("MUG"\): available is read as empty, .*meant 0/);
   });
 
   it('warns if the end of a count has become the SKU', async () => {

@@ -1,7 +1,7 @@
 /** What the operator of a resolve must know before they pay. */
 import { isLive, dashboardRefundsLike } from '../../domain/money-facts.js';
 import type { OwnRefund } from '../../domain/money-facts.js';
-import { isKnownCharged, PAYMENT_UNREAD, paymentWarning } from '../../domain/money-statement.js';
+import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { partialCaptureAdvice } from '../../domain/partial-capture.js';
 import { coversOf, heldAt } from '../../domain/resolve-covers.js';
@@ -18,7 +18,7 @@ const PAY_IF_RESOLVED =
 
 const NOT_WHILE_STUCK = 'Pay nothing while the step is stuck, or if the service still pays it.';
 
-const STALE = `${PAYMENT_UNREAD} If you leave the money to one of them, follow it yourself: the order may count it as paid. ${NOT_WHILE_STUCK}`;
+const STALE = `The payment could not be read, so look for refunds and disputes at the provider before you pay. If you leave the money to one of them, follow it yourself: the order may count it as paid. ${NOT_WHILE_STUCK}`;
 
 /** @returns the field to add to a resolve's response. */
 export function warningField(

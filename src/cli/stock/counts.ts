@@ -74,7 +74,9 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
       withoutSku += 1;
       return;
     }
-    if (layout.skipsRowsWithoutCount && NO_COUNT.test(cells[countAt]?.trim() ?? '') && fits) {
+    const lacksCount = NO_COUNT.test(cells[countAt]?.trim() ?? '') && !hasOtherSeparator(cells);
+    if (layout.skipsRowsWithoutCount && lacksCount && fits) {
+      shiftedCounts.add(row);
       withoutCount += 1;
       return;
     }
@@ -113,6 +115,10 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
 
   return { add, finish };
 }
+
+/** Such as `MUG;Mug;0` in a file with commas. */
+const hasOtherSeparator = ([first = '', ...rest]: Row['cells']): boolean =>
+  rest.length === 0 && /[,;\t|]/.test(first);
 
 function indexOf({ line, cells }: Header, column: string): number {
   const names = cells.map(columnName);

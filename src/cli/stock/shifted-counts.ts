@@ -2,29 +2,42 @@
 import type { Finding } from './findings.js';
 import type { Header, RowReader } from './spreadsheet.js';
 
-/** Only for rows whose surplus cells are empty. Any other surplus is an error. */
+/** For rows that are imported or skipped. A surplus cell that is not empty is an error. */
 export function createShiftedCountFinder(
   header: Header,
   skuAt: number,
   countAt: number,
 ): RowReader<readonly Finding[]> {
-  const found: (Finding & { width: number })[] = [];
+  const found: (Finding & { width: number; hasSpace: boolean })[] = [];
   let rows = 0;
   let leastWidth = Infinity;
+
+  /** In a name, a space follows the comma. A program that writes one after each separator also does so after the count. */
+  function isSpacedLikeName(raw: string): boolean {
+    const spaced = raw
+      .replaceAll(/"[^"]*"/g, '""')
+      .split(header.delimiter)
+      .map((cell) => /^ \S/.test(cell));
+    return spaced.slice(1, countAt + 1).includes(true) && spaced[countAt + 1] === false;
+  }
+
   return {
-    add({ line, cells }) {
+    add({ line, cells, raw }) {
       const width = cells.length;
       rows += 1;
       leastWidth = Math.min(leastWidth, width);
-      const surplus = Math.max(0, width - header.cells.length);
+      const hasSpace = /^\d+$/.test(cells[countAt + 1] ?? '') && isSpacedLikeName(raw);
+      const surplus = Math.max(hasSpace ? 1 : 0, width - header.cells.length);
       const later = cells
         .slice(countAt + 1, countAt + 1 + surplus)
         .find((cell) => /^\d+$/.test(cell.trim()));
       if (countAt === 0 || later === undefined) return;
-      const text = `available is read as ${cells[countAt]?.trim() ?? ''}, but the row has more cells than the header. If you meant ${later.trim()}, quote the cell that has a separator`;
-      found.push({ line, sku: cells[skuAt] ?? '', text, width });
+      const count = cells[countAt]?.trim() || 'empty';
+      const text = `available is read as ${count}, but a separator in another cell may have moved it. If you meant ${later.trim()}, quote that cell`;
+      found.push({ line, sku: cells[skuAt] ?? '', text, width, hasSpace });
     },
     // Some programs end every row with a separator.
-    finish: () => found.filter(({ width }) => rows === 1 || width > leastWidth),
+    finish: () =>
+      found.filter(({ width, hasSpace }) => hasSpace || rows === 1 || width > leastWidth),
   };
 }

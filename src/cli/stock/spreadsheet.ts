@@ -8,9 +8,11 @@ export interface Row {
   /** The line on which it begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
+  /** As it is in the file. The cells are trimmed. */
+  readonly raw: string;
 }
 
-export interface Header extends Row {
+export interface Header extends Omit<Row, 'raw'> {
   readonly delimiter: string;
   /** How many characters come before it. */
   readonly offset: number;
@@ -79,11 +81,12 @@ export async function readRows<T>(
   const currentLine = (): number => header.line + linesOfRows + parser.info.empty_lines;
   const unclosed = (): Error =>
     new Error(`line ${currentLine()}: a quote is not closed at the end of its cell.`);
-  const add = (cells: string[]): null => {
+  const add = (record: unknown): null => {
+    const { record: cells, raw } = record as { record: string[]; raw: string };
     // The relaxed parser lets an unclosed quote swallow the rows up to the next quote.
     if (isRelaxed && cells.some((cell) => /^".*[\r\n]/s.test(cell))) throw unclosed();
     const line = currentLine();
-    if (line > header.line && cells.some((cell) => cell.trim())) reader.add({ line, cells });
+    if (line > header.line && cells.some((cell) => cell.trim())) reader.add({ line, cells, raw });
     linesOfRows += 1 + (cells.join().match(LINE_BREAK)?.length ?? 0);
     // The parser builds a costly Error for each row of another length than its first. This makes every row the first.
     Object.assign(parser.info, { records: 0 });
@@ -94,6 +97,7 @@ export async function readRows<T>(
     delimiter,
     relax_quotes: isRelaxed,
     skip_empty_lines: true,
+    raw: true,
     on_record: add,
   });
   try {

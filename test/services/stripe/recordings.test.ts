@@ -103,7 +103,7 @@ describe('the payment service, with states from recorded Stripe traffic,', () =>
     const { findings } = (await service.send('/provider')).body;
     assert.match(
       JSON.stringify(findings),
-      new RegExp(`${order} is skipped.*requires_reauthorization`),
+      new RegExp(`${order} was skipped.*requires_reauthorization`),
     );
     assert.equal((await service.authorize(order)).status, 503);
     assert.equal((await service.compensate(order)).status, 503);

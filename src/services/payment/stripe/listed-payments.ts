@@ -29,7 +29,10 @@ export function createListedPayments(log: Log): ListedPayments {
       const [orderId = '', problem] = [metadata['order_id'], reasonOf(error)];
       if (!problems.has(paymentId))
         alert(log, 'unreadable-payment', { orderId, paymentId, problem });
-      problems.set(paymentId, `The payment ${paymentId} of ${orderId} is skipped. ${problem}`);
+      problems.set(
+        paymentId,
+        `The payment ${paymentId} of ${orderId} was skipped when it was last listed. ${problem}`,
+      );
       return asUndecided(intent);
     }
   }
