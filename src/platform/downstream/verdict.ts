@@ -12,15 +12,22 @@ const AGREES =
   /^(?:pass(?:ed)?|accept(?:ed)?|allow(?:ed)?|approve|clear(?:ed)?|clean|valid|verified|true|yes)$/;
 
 const CONTRADICTS =
-  /^(?:declined?|den(?:y|ied)|reject(?:ed)?|refused?|fail(?:ed|ure)?|error(?:ed)?|false|unsuccessful|invalid|forbidden|unauthori[sz]ed|insufficient)$/;
+  /^(?:declined?|den(?:y|ied)|reject(?:ed|ion)?|denial|(?:dis|un)approved|disallowed|ineligible|refused?|fail(?:ed|ure)?|error(?:ed)?|false|unsuccessful|invalid|forbidden|unauthori[sz]ed|insufficient)$/;
+
+/** These do not pass a check by themselves, but their negation is a failure. */
+const MAY_AGREE =
+  /^(?:authori[sz]ed|permitted|granted|eligible|available|issued|applied|awarded|processed)$/;
+
+const WHOLE_FAILURES = /^(?:no|[45]\d\d|fraud|time(?:d.?)?out|out.?of.?stock|sold.?out)$/i;
 
 /** A step may have ended something else, as in `subscription_cancelled`. */
 const ENDED = /^(?:aborted|cancell?ed|voided|compensated)$/;
 
-/** Words that name nothing but the call itself, as in `already_cancelled`. */
-const OF_THE_CALL = /^(?:|already|was|is|step|order|request|call|operation|transaction|payment)$/;
+/** Words that do not name another thing than the call, as in `already_cancelled` or `user_cancelled`. */
+const OF_THE_CALL =
+  /^(?:|already|was|is|step|order|request|call|operation|transaction|payment|user|customer|staff|admin|system|auto)$/;
 
-/** A step may have blocked a seat, or expired a coupon. So its 201 may say so. */
+/** A step may have blocked a seat, or expired a coupon. So its 201 may say so, and its 200 if it names the seat. */
 const MAY_CONTRADICT = /^(?:block(?:ed)?|expired|fraudulent)$/;
 
 const NEGATION = /^(?:not?|non|never|without|zero)$/;
@@ -61,24 +68,38 @@ function contradictingField(body: Body, kind: ShopStepKind, status: number): str
   if (/^(?:false|0)$/i.test(textOf(body['success']))) return 'success';
   // PHP and others send an empty value in place of none.
   if (!/^(?:|null|none|false|0|\[\]|\{\})$/i.test(textOf(body['error']))) return 'error';
+  // In an address, `NO` is Norway.
+  const isRegion = (name: string): boolean => name === 'state' && body[name] === 'NO';
   return STATE_FIELDS.find(
-    (name) => typeof body[name] !== 'object' && contradicts(textOf(body[name]), kind, status),
+    (name) => !isRegion(name) && statesIn(body[name]).some((one) => contradicts(one, kind, status)),
   );
+}
+
+/** Such as `declined`, `["declined"]` and `{ type: "declined" }`. */
+function statesIn(value: unknown): string[] {
+  if (typeof value !== 'object' || value === null) return [textOf(value)];
+  const inner: unknown[] = Array.isArray(value)
+    ? value
+    : [...STATE_FIELDS, 'type', 'code', 'result'].map((name) => (value as Body)[name]);
+  return inner.filter((one) => typeof one === 'string');
 }
 
 /** Such as `declined`, `cardDeclined` and `NOT_APPROVED`, but not `no-error` or `error_free`. */
 function contradicts(state: string, kind: ShopStepKind, status: number): boolean {
+  if (WHOLE_FAILURES.test(state)) return true;
   const words = state
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
     .toLowerCase()
-    .split(/[^a-z\d]+/);
-  if (/^(?:no|[45]\d\d)$/i.test(state)) return true;
+    .split(/[^a-z\d]+/)
+    .filter((word) => word !== 'yet');
   const isStep = kind === 'custom';
   return words.some((word, index) => {
-    if (NEGATION.test(words[index - 1] ?? '')) return agrees(word);
-    if (/^(?:free|none)$/.test(words[index + 1] ?? '')) return false;
-    if (ENDED.test(word)) return !isStep || OF_THE_CALL.test(words[index - 1] ?? '');
-    if (MAY_CONTRADICT.test(word)) return !isStep || status !== 201;
+    const [before = '', after = ''] = [words[index - 1], words[index + 1]];
+    if (NEGATION.test(before)) return agrees(word) || MAY_AGREE.test(word);
+    if (after === 'list' || (word === 'error' && /^(?:free|none)$/.test(after))) return false;
+    const isOfCall = !isStep || OF_THE_CALL.test(before);
+    if (ENDED.test(word)) return isOfCall;
+    if (MAY_CONTRADICT.test(word)) return isOfCall && !(isStep && status === 201);
     return CONTRADICTS.test(word);
   });
 }
