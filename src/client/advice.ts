@@ -2,7 +2,6 @@
 import { isAddedStep } from '../domain/added-steps.js';
 import type { Attention } from '../domain/attention.js';
 import { rulesOutRefunds } from '../domain/dispute.js';
-import { PAYMENT_UNREAD } from '../domain/money-statement.js';
 import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
@@ -26,10 +25,6 @@ export const overdueAdvice = (subject: 'order' | 'refund'): string =>
 /** What a resolve does. `instructions.ts` says what follows. */
 export const BEFORE_RESOLVE =
   'This stops all further attempts, and you cannot reverse it. It moves no money or stock: afterwards you are told what to do.';
-
-/** The only part of a resolve's `warning` that the order and its refunds do not show. */
-export const unreadWarningIn = (warning: unknown): string | undefined =>
-  typeof warning === 'string' && warning.startsWith(PAYMENT_UNREAD) ? PAYMENT_UNREAD : undefined;
 
 /** Why a call is stuck. */
 export function whyStuck(step: string, lastError: string | undefined): string {

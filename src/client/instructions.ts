@@ -37,49 +37,54 @@ export const resolvesOf = ({
 /** Once a resolve is stored, the API rejects any other action on the step. */
 export const hasResolve = (step: StepDocument): boolean => resolvesOf(step).length > 0;
 
-/** @returns undefined if no operator has taken the compensation over, or if `keptAdvice` applies. */
+/** @returns undefined if no operator has taken the compensation over, or if only `keptAdvice` applies. */
 export function compensationInstruction(step: StepDocument, facts: OrderFacts): string | undefined {
   const { amountCaptured: amountCharged, amountKept, currency } = facts.order;
   const state = step.compensationState;
   if (state !== 'resolved' && !hasResolve(step)) return undefined;
   if (state !== 'resolved' && state !== 'done') return WAIT;
   if (step.name !== 'payment') return state === 'done' ? DONE : reversalInstruction(step);
-  if (amountKept) return undefined;
-  if (state === 'done')
+  if (state === 'done') {
+    if (amountKept) return undefined;
     return step.compensationOutcome === 'voided' ? 'Pay nothing: nothing was charged.' : REFUNDED;
+  }
   if (amountCharged) return partialCaptureAdvice({ amountCharged, currency }, true);
   return paymentInstruction(step, facts);
 }
 
-function paymentInstruction(step: StepDocument, { order, refunds }: OrderFacts): string {
-  const { amountRefunded, amountPending = 0, amountSettled = 0, dispute, currency } = order;
-  // Each of these has an instruction of its own.
+function paymentInstruction(
+  step: StepDocument,
+  { order, refunds }: OrderFacts,
+): string | undefined {
+  const { amountRefunded, amountPending = 0, amountSettled = 0, amountKept = 0, dispute } = order;
+  // These, and the money that is kept, have instructions of their own.
   const ofRefunds = totalOf(refunds.filter(isLeftToOperator));
-  const held = order.amount - amountRefunded - amountPending - amountDisputed(dispute) - ofRefunds;
-  if (held <= 0) {
+  const returned = amountRefunded + amountPending + amountDisputed(dispute);
+  const owed = order.amount - returned - ofRefunds - amountKept;
+  if (owed <= 0) {
+    if (amountKept > 0) return undefined;
     if (rulesOutRefunds(dispute)) return DISPUTED;
     if (amountPending > 0) return PENDING;
     return ofRefunds > 0 ? 'Pay nothing for this step: a later refund covers it.' : REFUNDED;
   }
-  const amount = formatMoney(held, currency);
-  if (resolvesOf(step).length > 1)
-    return `Ask the operators of the earlier resolves what they have paid, and pay the rest of ${amount}.`;
+  const amount = formatMoney(owed, order.currency);
   // Only money that the provider has reported can be settled.
-  if (amountSettled > ofRefunds) return payNow(amount, step, order);
-  if (!isKnownCharged(order.steps))
+  const isSettled = amountSettled > ofRefunds;
+  if (!isSettled && !isKnownCharged(order.steps))
     return `Check the provider first: the payment is not known to have been charged. If it is pending or only held, cancel it there. Pay ${amount} only if it is charged and not refunded.`;
-  return step.outcomeUnknown ? checkProvider(amount) : payNow(amount, step, order);
+  if (!isSettled && step.outcomeUnknown) return checkProvider(amount);
+  return resolvesOf(step).length > 1 && !wasUnread(step)
+    ? `Ask the operator of the earlier resolve what they have paid. Pay the rest of ${amount} ${wayOf(step, order)}.`
+    : payNow(amount, step, order);
 }
 
-const isLeftToOperator = ({
-  status,
-  steps,
-  providerRefundId,
-  failureCode,
-}: RefundDocument): boolean =>
-  status !== 'failed' &&
-  (providerRefundId === undefined || failureCode !== null) &&
+const isResolved = ({ steps }: RefundDocument): boolean =>
   steps.some(({ name, state }) => name === 'refund' && state === 'resolved');
+
+const isLeftToOperator = (refund: RefundDocument): boolean =>
+  isLive(refund) &&
+  isResolved(refund) &&
+  (refund.providerRefundId === undefined || refund.failureCode !== null);
 
 /** A compensation also runs for a step that has failed, or was never called. */
 function reversalInstruction({ name, state, outcomeUnknown }: StepDocument): string {
@@ -118,40 +123,65 @@ function moneyInstruction(
   { order, refunds = [] }: Partial<OrderFacts>,
 ): string {
   const { status, providerRefundId, failureCode, warning } = refund;
-  const isDisputed = rulesOutRefunds(order?.dispute);
-  if (status === 'failed') {
-    if (isDisputed) return DISPUTED;
+  const hasFailed = status === 'failed' || step.state === 'refused';
+  if (step.state === 'done' && !hasFailed) return REFUNDED;
+  // Such a refund has a warning only while it is pending.
+  if (providerRefundId !== undefined && failureCode === null) return warning ? PENDING : REFUNDED;
+  const others = refunds.filter((one) => one.refundId !== refund.refundId && isLive(one));
+  const left = (order?.amount ?? Infinity) - totalOf(others);
+  const amount = formatMoney(refund.amount, refund.currency);
+  if (left <= 0) return "Pay nothing: the order's other refunds cover the whole charge.";
+  const disputed = amountDisputed(order?.dispute);
+  if (disputed >= left) return DISPUTED;
+  if (disputed > 0)
+    return `Check the dispute first: the customer's bank has taken back ${formatMoney(disputed, refund.currency)}. Pay only what they are still owed of ${amount}, outside the provider.`;
+  if (hasFailed) {
     const mayBePaid = step.state === 'resolved' && resolvesOf(step).at(-1)?.paidOutside;
     return warning ?? (mayBePaid ? OWED_UNLESS_PAID : OWED_AGAIN);
   }
-  if (step.state === 'done') return REFUNDED;
-  // Such a refund has a warning only while it is pending.
-  if (providerRefundId !== undefined && failureCode === null) return warning ? PENDING : REFUNDED;
-  if (step.state === 'refused') return OWED_AGAIN;
-  if (isDisputed || warning) return DISPUTED;
-  const amount = formatMoney(refund.amount, refund.currency);
+  // Without the order, only the warning tells of a dispute.
+  if (warning !== undefined) return warning;
   if (step.state === 'unknown' || step.outcomeUnknown) return checkProvider(amount);
-  const twin = refunds.find((other) => mayBeSameMoney(refund, other));
-  if (twin !== undefined)
-    return `Check first whether the customer is also owed ${twin.providerRefundId ?? twin.refundId}, a later refund of ${amount}. Pay only if they are owed both.`;
-  if (order !== undefined && totalOf(refunds.filter(isLive)) > order.amount)
+  if (left < refund.amount)
     return `Check the order's other refunds first: with these ${amount}, they add up to more than the charge.`;
-  return payNow(amount, step, order);
+  return overlapInstruction(refund, others) ?? payNow(amount, step, order);
 }
 
-/** A colleague may have made it at the provider, or in place of one that had failed. */
-const mayBeSameMoney = (refund: RefundDocument, other: RefundDocument): boolean =>
-  other.refundId !== refund.refundId &&
-  other.amount === refund.amount &&
-  other.createdAt >= refund.createdAt &&
-  isLive(other) &&
-  (other.origin === 'provider' || refund.failureCode !== null);
+/** For a refund whose money a colleague may have returned in another way. */
+function overlapInstruction(
+  refund: RefundDocument,
+  others: readonly RefundDocument[],
+): string | undefined {
+  const amount = formatMoney(refund.amount, refund.currency);
+  const isTwin = (other: RefundDocument): boolean => other.amount === refund.amount;
+  const linked = others.find(
+    (other) => isTwin(other) && isResolved(other) && !isLeftToOperator(other),
+  );
+  if (linked !== undefined)
+    return `Agree with the operator of ${linked.refundId} who pays ${amount}: the provider has only one refund for your two resolves.`;
+  const later = others.filter(
+    (other) =>
+      other.createdAt >= refund.createdAt && (isTwin(other) || other.origin === 'provider'),
+  );
+  if (later.length === 0) return undefined;
+  const ids = later.map(({ providerRefundId, refundId }) => providerRefundId ?? refundId);
+  return `Check first whether the later refunds (${ids.join(', ')}) are this money. Pay only what the customer is still owed of ${amount}.`;
+}
 
-/** The order cannot know whether someone has paid. A provider refuses to refund a disputed payment. */
-function payNow(amount: string, step: StepDocument, order: OrderDocument | undefined): string {
-  const isOutside = resolvesOf(step).at(-1)?.paidOutside ?? rulesOutRefunds(order?.dispute);
-  const way = isOutside ? 'outside the provider' : "as one refund in the provider's dashboard";
-  return `Pay ${amount} now, ${way}. Only the operator who resolved it pays, and only once.`;
+const wasUnread = (step: StepDocument): boolean => resolvesOf(step).at(-1)?.paymentUnread === true;
+
+/** The order cannot know whether someone has paid. */
+const payNow = (amount: string, step: StepDocument, order: OrderDocument | undefined): string =>
+  wasUnread(step)
+    ? `Check the provider first: the payment could not be read at the resolve. Pay ${amount} ${wayOf(step, order)}, but only if no refund or dispute has returned it.`
+    : `Pay ${amount} now, ${wayOf(step, order)}. Only the operator who resolved it pays, and only once.`;
+
+/** A provider refuses to refund a disputed payment. The way stays the same after a win, or it would look like a new debt. */
+function wayOf(step: StepDocument, order: OrderDocument | undefined): string {
+  const wasDisputed = rulesOutRefunds(order?.dispute) || order?.dispute?.status === 'won';
+  return (resolvesOf(step).at(-1)?.paidOutside ?? wasDisputed)
+    ? 'outside the provider'
+    : "as one refund in the provider's dashboard";
 }
 
 const checkProvider = (amount: string): string =>

@@ -34,6 +34,12 @@ const intervention = Type.Object({
       description: 'True on a resolve whose money the operator returns outside the provider.',
     }),
   ),
+  paymentUnread: Type.Optional(
+    Type.Boolean({
+      description:
+        'True on a resolve at which the payment could not be read. Look for refunds and disputes at the provider before you pay.',
+    }),
+  ),
 });
 
 export const StepSchema = Type.Object({

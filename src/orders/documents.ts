@@ -2,7 +2,7 @@
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
 import type { Settlement } from '../domain/money-facts.js';
 import { compensationOutcomeOf } from '../domain/money-statement.js';
-import { isPaidOutside } from '../domain/resolve-terms.js';
+import { isPaidOutside, termsOf } from '../domain/resolve-terms.js';
 import { isWaiting } from '../saga/model/index.js';
 import type { Intervention, StepRecord } from '../saga/model/index.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
@@ -113,6 +113,7 @@ export function documentOfAction(one: Intervention): ActionDocument {
     why,
     at,
     ...(isPaidOutside(one) && { paidOutside: true }),
+    ...(termsOf(one)?.isStale === true && { paymentUnread: true }),
   };
 }
 

@@ -6,6 +6,7 @@ import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orde
 
 const RESOLVE = { action: 'resolve', who: 'ada', why: 'x', at: '2026-01-02T00:00:00Z' };
 const OUTSIDE = { interventions: [{ ...RESOLVE, paidOutside: true }] };
+const UNREAD = { interventions: [{ ...RESOLVE, paymentUnread: true }] };
 const DISPUTE = { dispute: { status: 'needs_response', amount: 4500 } };
 
 const aStep = (name: string, fields: object) =>
@@ -47,6 +48,8 @@ describe('the instruction after a resolve', () => {
     [{ interventions: [RESOLVE, RESOLVE] }, { amountSettled: 1000 }, /^Ask .* rest of \$45\.00/],
     [{}, { amountSettled: 4500 }, /^Pay nothing for this step/, [{ amount: 4500 }]],
     [{}, { amountKept: 4500 }, /^undefined$/],
+    [{}, { amountKept: 3500, dispute: { status: 'won' } }, /^Pay \$10\.00 now, outside/],
+    [UNREAD, { amountSettled: 4500 }, /^Check the provider first: .* could not be read/],
     [{ compensationState: 'stuck', interventions: [] }, {}, /^undefined$/],
   ];
   for (const [fields, money, expected, refunds = []] of PAYMENTS) {
@@ -92,9 +95,26 @@ describe('the instruction after a resolve', () => {
       [OUTSIDE, { status: 'failed' }, /^Ask the operator of the resolve/],
       [{ outcomeUnknown: true }, {}, /^Check the provider first/],
       [{ state: 'unknown', interventions: [] }, {}, /^Check the provider first/],
-      [OUTSIDE, {}, /^Check first .* REF-2/, {}, { ...LATER, origin: 'provider' }],
-      [OUTSIDE, SETTLED, /^Check first .* REF-2/, {}, LATER],
-      [OUTSIDE, {}, /^Pay \$10\.00 now/, {}, LATER],
+      [OUTSIDE, {}, /^Check first .*REF-2/, {}, { ...LATER, origin: 'provider' }],
+      [OUTSIDE, SETTLED, /^Check first .*REF-2/, {}, LATER],
+      [{}, {}, /^Check first .*REF-2/, {}, LATER],
+      [{}, {}, /^Check first .*REF-2/, {}, { ...LATER, origin: 'provider', amount: 600 }],
+      [{}, {}, /^Pay \$10\.00 now/, {}, { ...LATER, amount: 600 }],
+      [
+        {},
+        {},
+        /^Agree with the operator of REF-0/,
+        {},
+        { refundId: 'REF-0', providerRefundId: 're_1' },
+      ],
+      [
+        {},
+        {},
+        /^Check the dispute first: .* \$5\.00/,
+        { dispute: { status: 'lost', amount: 500 } },
+      ],
+      [{}, { status: 'failed' }, /^Pay nothing: .* whole charge/, {}, { ...LATER, amount: 4500 }],
+      [UNREAD, {}, /^Check the provider first: .* could not be read/],
       [{}, {}, /add up to more than the charge/, {}, { ...LATER, amount: 4000 }],
       [{ name: 'restock' }, {}, /^Put the returned items back in stock now/],
       [{ state: 'stuck', interventions: [] }, {}, /^undefined$/],

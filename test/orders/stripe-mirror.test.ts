@@ -139,7 +139,11 @@ describe('an order whose money changes at Stripe', () => {
 
       const { json } = await resolve(`${id}/undo`, 'payment');
       assert.match(String(json['warning']), /could not be read/);
-      await untilOrder(id, ({ status }) => status === 'cancelled');
+      await untilOrder(
+        id,
+        ({ status, steps }) =>
+          status === 'cancelled' && steps[0]?.interventions?.[0]?.paymentUnread === true,
+      );
       stripe.deny();
       stripe.account.dispute(intentOf(id), 'won');
 

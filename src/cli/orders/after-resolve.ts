@@ -1,5 +1,4 @@
 /** Tells the operator of a resolve what to do, as the console does. */
-import { unreadWarningIn } from '../../client/advice.js';
 import { WAIT } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
 import { pause } from '../../client/timing.js';
@@ -13,11 +12,11 @@ const PATIENCE_MS = 3_000;
 
 const POLL_MS = 250;
 
-/** @param warning of the resolve's response. */
+const UNREAD = 'Wait: the order could not be read, so it is not known what to do.';
+
 export async function printInstruction(
   api: Api,
   orderId: string,
-  warning: unknown,
   instructionOf: (facts: OrderFacts) => string | undefined,
 ): Promise<void> {
   const endMs = performance.now() + PATIENCE_MS;
@@ -26,7 +25,7 @@ export async function printInstruction(
       (facts) => instructionOf(facts) ?? WAIT,
       (error: unknown) => {
         // The resolve is stored, so the command must not fail now.
-        if (error instanceof CommandFailure) return WAIT;
+        if (error instanceof CommandFailure) return UNREAD;
         throw error;
       },
     );
@@ -35,10 +34,9 @@ export async function printInstruction(
     await pause(POLL_MS, api.interrupted);
     instruction = await read();
   }
-  const unread = unreadWarningIn(warning);
-  if (unread !== undefined) api.terminal.out(unread);
   api.terminal.out(plain(instruction));
-  if (instruction === WAIT) api.terminal.note(`Next: npx order-saga status ${orderId} --operator`);
+  if (instruction === WAIT || instruction === UNREAD)
+    api.terminal.note(`Next: npx order-saga status ${orderId} --operator`);
 }
 
 /** The refunds are read last, so that none is missing that the order's amounts include. */

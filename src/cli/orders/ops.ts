@@ -53,7 +53,7 @@ export async function settle(
     terminal.note(`Next: npx order-saga watch ${orderId} --operator`);
   } else {
     terminal.out(`${orderId}: the resolve of the ${step} compensation is stored.`);
-    await printInstruction(api, orderId, accepted['warning'], (facts) => {
+    await printInstruction(api, orderId, (facts) => {
       const resolved = facts.order.steps.find(({ name }) => name === step);
       return (resolved && compensationInstruction(resolved, facts)) ?? moneyAdvice(facts.order)[0];
     });

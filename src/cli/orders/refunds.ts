@@ -175,7 +175,7 @@ export async function settleRefund(
     return EXIT.done;
   }
   terminal.out(`${refundId}: the resolve is stored.`);
-  await printInstruction(api, orderId, accepted['warning'], (facts) => {
+  await printInstruction(api, orderId, (facts) => {
     const refund = facts.refunds.find((one) => one.refundId === refundId);
     const resolved = refund && lastResolved(refund);
     return resolved && refundInstruction(resolved, refund, facts);

@@ -1,9 +1,4 @@
-import {
-  BEFORE_RESOLVE,
-  mayBeDuplicate,
-  RETRY_PAYS_BOTH,
-  unreadWarningIn,
-} from '../../client/advice.js';
+import { BEFORE_RESOLVE, mayBeDuplicate, RETRY_PAYS_BOTH } from '../../client/advice.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import { shopOf } from '../shop.js';
@@ -32,11 +27,8 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
       body,
     });
     // The API has read the payment again, so it may know more than this page did.
-    const warning =
-      action === 'retry'
-        ? mayBeDuplicate(accepted) && RETRY_PAYS_BOTH
-        : unreadWarningIn(accepted.warning);
-    return `The ${action} was requested.${warning ? ` ${warning}` : ''}`;
+    const paysBoth = action === 'retry' && mayBeDuplicate(accepted);
+    return `The ${action} was requested.${paysBoth ? ` ${RETRY_PAYS_BOTH}` : ''}`;
   };
   return (
     <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
