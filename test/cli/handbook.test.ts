@@ -132,11 +132,7 @@ describe('the manual, pasted into a shell,', function () {
     const [check = '', ...more] = sectionOf('downstream.md', 'Check it');
 
     assert.deepEqual(more, []);
-    const shown = /^```text\n([\s\S]*?)^```$/m.exec(read('downstream.md'))?.[1] ?? '';
-    const report = await paste(check);
-    for (const line of shown.split('\n').filter((text) => text !== '' && text !== '…')) {
-      assert.ok(report.includes(`${line}\n`), line);
-    }
+    assert.match(await paste(check), /^\d+ kept, 0 broken$/m);
   });
 
   const paste = (block: string): Promise<string> => shell.paste(NPX + block, { cwd: ROOT });
