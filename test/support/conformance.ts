@@ -19,9 +19,13 @@ export type Conformance = (exchange: Exchange) => void;
 /** A final problem has these only if the service gave them. */
 const SERVICE_FIELDS = ['declineCode', 'skus'];
 
-/** A released API shows a stored resolve as it is. That has `terms` if `upgrade --force` has left such an API running. */
-const withoutTerms = (key: string, value: unknown): unknown =>
-  key === 'terms' ? undefined : value;
+/**
+ * An API of 0.1.0 shows a stored step as it is. If `upgrade --force` has left one running, a resolve has `terms`, and a
+ * step that has waited has `expiresAt`.
+ */
+function withoutNewFields(this: object, key: string, value: unknown): unknown {
+  return key === 'terms' || (key === 'expiresAt' && 'waitingSince' in this) ? undefined : value;
+}
 
 /** Checks responses against the OpenAPI document: status, media type, headers, and no undocumented field. */
 export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
@@ -82,7 +86,7 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
     assert.ok(validate, `${label}: ${type} without a schema`);
     const values = isStream
       ? eventsOf(body)
-      : [JSON.parse(body, isRelease ? withoutTerms : undefined) as unknown];
+      : [JSON.parse(body, isRelease ? withoutNewFields : undefined) as unknown];
     // A released API replays the stored response of a newer worker as it is.
     if (isRelease && type === 'application/problem+json') {
       for (const field of SERVICE_FIELDS) Reflect.deleteProperty(values[0] as object, field);
