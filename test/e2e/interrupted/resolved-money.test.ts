@@ -134,7 +134,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       assert.match(await resolve(), /is disputed/);
       assert.match(
         (await cli('status', orderId)).out,
-        /Do not pay that amount[^]*Charged \$30.00, dispute/,
+        /Pay nothing: .* in a dispute[^]*Charged \$30.00, dispute/,
       );
 
       await atProvider('dispute', { status: 'won' });
