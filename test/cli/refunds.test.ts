@@ -107,7 +107,9 @@ describe('the command line, after the order', () => {
 
       assert.match(
         listed.out,
-        new RegExp(`${orderId}  ${refundId}  needs an operator .*\n  last error of refund: .*400`),
+        new RegExp(
+          `${orderId}  ${refundId}  needs an operator .*\n  refund: stuck\n  last error of refund: .*400.*\n.*has rejected it`,
+        ),
       );
       assert.match(doctor.out, /^warn +refunds +\d+ needs? an operator\n.*ops list-refunds/m);
       assert.match(doctor.out, /^warn +orders .*\d refund-stuck/m);

@@ -229,10 +229,7 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       const page = await browser.newPage();
       await page.goto(url);
       await page.getByRole('link', { name: id.slice(-8) }).click();
-      await page
-        .getByRole('region', { name: 'custom#label' })
-        .getByText(DETAILS.tracking)
-        .waitFor();
+      await page.getByRole('region', { name: 'Label' }).getByText(DETAILS.tracking).waitFor();
     } finally {
       await browser.close();
     }
