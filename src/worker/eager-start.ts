@@ -2,6 +2,7 @@ import { Client } from '@temporalio/client';
 import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { NativeConnection } from '@temporalio/worker';
 import { clientInterceptors } from '../platform/temporal/connect.js';
+import type { StepExecution } from '../saga/model/index.js';
 
 /**
  * A start that fails after this long most likely met a silent connection, which the SDK notices only after 45 s.
@@ -13,13 +14,17 @@ const AVOID_MS = 60_000;
 /** An eager start skips the task queue. In a burst, it would begin orders faster than the worker finishes them. */
 const MAX_CONCURRENT_STARTS = 16;
 
-/** A start that was not eager waits in the task queue. For this long, later ones must not overtake it. */
-const QUEUE_AFTER_MS = 2_000;
+/**
+ * A start that was not eager waits in the task queue. For this long, later ones must not overtake it.
+ * A worker for local steps has slots for every start, so queueing more of them would only lengthen the slowest orders.
+ */
+const QUEUE_AFTER_MS = { regular: 2_000, local: 0 } satisfies Record<StepExecution, number>;
 
 /** Returns a client like the given one for eager workflow start, or undefined while the worker's connection is suspect. */
 export function eagerClientOn(
   connection: NativeConnection,
   { options: { namespace, dataConverter } }: Client,
+  stepExecution: StepExecution,
 ): () => Client | undefined {
   let avoidedUntilMs = 0;
   let queuedUntilMs = 0;
@@ -33,7 +38,7 @@ export function eagerClientOn(
         const requestEagerStart = !isQueueing && starting <= MAX_CONCURRENT_STARTS;
         const started = await next({ ...input, options: { ...input.options, requestEagerStart } });
         if (!isQueueing && !started.eagerlyStarted)
-          queuedUntilMs = performance.now() + QUEUE_AFTER_MS;
+          queuedUntilMs = performance.now() + QUEUE_AFTER_MS[stepExecution];
         return started;
       } catch (error) {
         const nowMs = performance.now();

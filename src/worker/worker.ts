@@ -162,7 +162,8 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     working = new AbortController();
     const { signal } = working;
     // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
-    if (config.workerVersion === undefined) eagerClient = eagerClientOn(connection, client);
+    if (config.workerVersion === undefined)
+      eagerClient = eagerClientOn(connection, client, config.stepExecution);
     running = Promise.all(workers.map((one) => one.run())).then(async () => {
       if (stopping.signal.aborted) await connection.close();
     });

@@ -2,17 +2,19 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { Client } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
+import type { StepExecution } from '../../src/saga/model/index.js';
 import { eagerClientOn } from '../../src/worker/eager-start.js';
 import { sharedTemporal } from '../support/temporal.js';
 
 describe('the eager start', () => {
   afterEach(() => mock.restoreAll());
 
-  it('leaves the starts of a burst to the task queue, and does not overtake them', async () => {
+  /** The eager starts so far: in a burst, after one more start, and after two more 2 s later. */
+  async function countEagerStarts(stepExecution: StepExecution) {
     const connection = await NativeConnection.connect(await sharedTemporal());
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);
-    const client = eagerClientOn(connection, new Client({ connection }))()!;
+    const client = eagerClientOn(connection, new Client({ connection }), stepExecution)()!;
     let eager = 0;
     mock.method(
       connection.workflowService,
@@ -39,12 +41,20 @@ describe('the eager start', () => {
     await start();
 
     await connection.close();
-    assert.deepEqual([inBurst, afterBurst, eager], [16, 16, 18]);
+    return [inBurst, afterBurst, eager];
+  }
+
+  it('leaves the starts of a burst to the task queue, and does not overtake them', async () => {
+    assert.deepEqual(await countEagerStarts('regular'), [16, 16, 18]);
+  });
+
+  it('starts eagerly again right after a burst of local steps', async () => {
+    assert.deepEqual(await countEagerStarts('local'), [16, 17, 19]);
   });
 
   it('avoids the worker’s connection for a minute after a start has hung on it', async () => {
     const connection = await NativeConnection.connect(await sharedTemporal());
-    const eagerClient = eagerClientOn(connection, new Client({ connection }));
+    const eagerClient = eagerClientOn(connection, new Client({ connection }), 'regular');
     let nowMs = 0;
     mock.method(performance, 'now', () => nowMs);
     const failAfter = async (ms: number) => {
