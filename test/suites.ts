@@ -53,6 +53,7 @@ const SUITES = {
       'orders/stripe-mirror',
       'e2e/shop-steps',
       'e2e/upgrade/data-folder',
+      'e2e/upgrade/partial-capture',
     ],
     // These have a stack of their own too, and mostly wait.
     ['e2e/waiting-orders'],

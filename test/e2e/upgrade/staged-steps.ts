@@ -1,10 +1,11 @@
-/** What level 4 can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
+/** What level 4 and later can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
 import assert from 'node:assert/strict';
 import { startShopServices } from '../../../hammer/shop-services.js';
 import type { Behavior, ShopCall } from '../../../hammer/shop-services.js';
-import type { StepDocument } from '../../../src/orders/documents.js';
+import type { OrderDocument, StepDocument } from '../../../src/orders/documents.js';
 import { ORDER } from '../../faults/orders.js';
 import { ended } from '../../support/money.js';
+import { eventsOf } from '../../support/order-runs.js';
 import { place, resend } from '../../support/placed.js';
 import type { Placed } from '../../support/placed.js';
 import { until } from '../../support/until.js';
@@ -17,9 +18,15 @@ type Behaviors = Readonly<Record<string, Behavior>>;
 
 export interface StepScenario {
   readonly name: string;
+  /** The lowest level of a release that can create it. Default 4. */
+  readonly level?: number;
   readonly beforeUpgrade: Behaviors;
   /** Whether the step `custom#points` is in the state in which the upgrade finds it. */
-  readonly isStaged: (step: StepDocument) => boolean;
+  readonly isStaged: (
+    step: StepDocument,
+    order: OrderDocument,
+    system: System,
+  ) => boolean | Promise<boolean>;
   readonly afterUpgrade: Behaviors;
   /** What happens after the upgrade, before the services change. */
   readonly meanwhile?: (system: System, orderId: string) => Promise<unknown>;
@@ -104,10 +111,35 @@ const SCENARIOS: readonly StepScenario[] = [
     action: 'undo/resolve',
     ...compensated('done'),
   },
+  {
+    name: 'refunded after the head start of a failing compensation',
+    level: 5,
+    beforeUpgrade: { label: 'rejects', 'compensate points': 'fails' },
+    isStaged: ({ compensationState }, { steps }) =>
+      compensationState === 'running' &&
+      steps.some((step) => step.name === 'payment' && step.compensationState === 'done'),
+    afterUpgrade: {},
+    action: 'wake',
+    ...compensated('done', 'compensated'),
+  },
+  {
+    name: 'waiting in an overflow queue',
+    level: 5,
+    beforeUpgrade: { points: 'limits' },
+    isStaged: async ({ state }, { sagaId }, { temporal }) =>
+      state === 'running' &&
+      (await eventsOf(temporal.workflow.getHandle(sagaId))).some((event) =>
+        event.activityTaskScheduledEventAttributes?.taskQueue?.name?.includes('/overflow/'),
+      ),
+    afterUpgrade: {},
+    action: 'wake',
+    end: { httpStatus: 201, ledgers: ['charge', 'reserve'], points: ['done'] },
+    units: 1,
+  },
 ];
 
-export const stepScenariosOf = ({ level }: Release): readonly StepScenario[] =>
-  level >= 4 ? SCENARIOS : [];
+export const stepScenariosOf = (release: Release): readonly StepScenario[] =>
+  SCENARIOS.filter(({ level = 4 }) => level <= release.level);
 
 export type Shop = Awaited<ReturnType<typeof startShop>>;
 
@@ -165,7 +197,7 @@ export async function startShop(release: Release) {
 }
 
 async function isStaged(system: System, orderId: string, scenario: StepScenario): Promise<boolean> {
-  const steps = (await system.get(`/orders/${orderId}`)).json['steps'] as readonly StepDocument[];
-  const step = steps.find(({ name }) => name === STEP);
-  return step !== undefined && scenario.isStaged(step);
+  const order = (await system.get(`/orders/${orderId}`)).json as OrderDocument;
+  const step = order.steps.find(({ name }) => name === STEP);
+  return step !== undefined && scenario.isStaged(step, order, system);
 }

@@ -294,6 +294,34 @@ const HEAD_STARTS = Object.fromEntries(
   ).map((name) => [`level-5-${name}`, { ...SHOP_STEPS[name], isLevel5: true as const }]),
 );
 
+const LEVEL_5 = { isPrioritized: true, isLevel5: true, isSwept: true } as const;
+
+const LEVEL_5_ORDERS = Object.fromEntries(
+  Object.entries<Recording>({
+    confirmed: DONE,
+    'out-of-stock': SOLD_OUT,
+    'inventory-unavailable': ORDERS['inventory-unavailable'],
+    'payment-expired': PAYMENTS['payment-expired'],
+    'both-compensations-stuck': OPERATORS['both-compensations-stuck'],
+    'rejected-in-an-overflow-queue': { ...SOLD_OUT, startOvers: ['overflow'] },
+    'cancelled-in-an-overflow-queue': { ...DONE, startOvers: ['overflow'], cancelAt: 'reserve' },
+    'refunded-after-a-head-start': {
+      ...DONE,
+      inventory: 'refused-later',
+      undoFails: ({ operation, nth }) => (operation === 'release' && nth <= 9 ? 'pass' : undefined),
+    },
+    // After a partial capture, the payment service fails each call.
+    'partial-capture': {
+      ...DONE,
+      isManual: true,
+      capture: 'unknown-not-happened',
+      undoFails: ({ operation }) => (operation === 'refund' ? 'pass' : undefined),
+      storedAction: 'resolve',
+      terms: { view: null, isStale: true },
+    },
+  }).map(([name, recording]) => [`level-5-${name}`, { ...recording, ...LEVEL_5 }]),
+);
+
 /** Each way that a workflow can end, by the name of its history. */
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...ORDERS,
@@ -306,6 +334,7 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   ...PRIORITIZED,
   ...SHOP_STEPS,
   ...HEAD_STARTS,
+  ...LEVEL_5_ORDERS,
   'level-5-started-over': {
     ...DONE,
     isPrioritized: true,
