@@ -108,28 +108,15 @@ const LITERAL_SPREAD = {
 export default tseslint.config(
   { ignores: ['dist', '**/node_modules', '.data', '.cache', '.hammer', 'coverage'] },
   js.configs.recommended,
-  ...tseslint.configs.strictTypeChecked,
+  // The rules that need types are in .oxlintrc.json. ESLint's cache would miss a type that changes in another file.
+  ...tseslint.configs.strict,
   {
-    languageOptions: {
-      parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
-    },
     rules: {
-      // A forgotten await loses a compensation.
-      '@typescript-eslint/no-floating-promises': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
-      '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
       eqeqeq: 'error',
       'no-console': 'error',
     },
   },
-  // These have their own tsconfig.json, and the library is not installed here. `npm run typecheck` covers them.
-  {
-    files: ['**/*.js', ...EXAMPLE_PROJECTS.map((folder) => `${folder}/**`)],
-    ...tseslint.configs.disableTypeChecked,
-  },
-  // The package tests install and compile these.
-  { files: ['test/e2e/packages/projects/**'], ...tseslint.configs.disableTypeChecked },
   {
     // Plain JavaScript: the packages of the bench's peers are not installed where this is checked.
     files: ['deploy/**', 'bin/**', 'bench/peers/**'],
@@ -159,15 +146,11 @@ export default tseslint.config(
     files: ['src/**', 'examples/**'],
     plugins: { 'import-x': importX },
     settings: {
-      'import-x/extensions': ['.ts', '.tsx'],
       'import-x/resolver-next': [
         createNodeResolver({ extensionAlias: { '.js': ['.ts', '.tsx', '.js'] } }),
       ],
     },
-    rules: {
-      'import-x/no-cycle': ['error', { ignoreExternal: true }],
-      ...restrictedTo(ZONES),
-    },
+    rules: restrictedTo(ZONES),
   },
   {
     // Frozen code, which imports the library's internals.
@@ -224,10 +207,6 @@ export default tseslint.config(
   },
   {
     files: ['test/**', 'hammer/fake-stripe/**'],
-    rules: {
-      '@typescript-eslint/no-non-null-assertion': 'off',
-      // Activities are functions in an object literal, not methods.
-      '@typescript-eslint/unbound-method': 'off',
-    },
+    rules: { '@typescript-eslint/no-non-null-assertion': 'off' },
   },
 );

@@ -191,7 +191,7 @@ function fakeServices(): Activities {
     ApplicationFailure.nonRetryable('no', type, ...facts);
   const done = { outcome: '' };
   const untilCancelled = (): Promise<never> => Context.current().cancelled;
-  /* eslint-disable @typescript-eslint/require-await -- activities are asynchronous by contract */
+  /* oxlint-disable typescript/require-await -- activities are asynchronous by contract */
   const shopStep: Activities['runCheck'] = async ({ name }) => {
     if (name === 'rejects') throw rejection(FAILURES.orderRejected, { code: 'too-risky' });
     // As the workflow ends a wait after its day.
@@ -226,7 +226,7 @@ function fakeServices(): Activities {
     refundPayment: async () => done,
     releaseInventory: async () => done,
   };
-  /* eslint-enable @typescript-eslint/require-await */
+  /* oxlint-enable typescript/require-await */
 }
 
 function postOrder(app: HttpApp, post: Post, check: Conformance): Promise<ApiResponse> {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { ESLint } from 'eslint';
-import tseslint from 'typescript-eslint';
 import { ROOT } from '../support/build.js';
 import { workflowBundle } from '../support/workflow-bundle.js';
 
@@ -11,7 +10,6 @@ describe('the modules that a worker loads once for all workflows', function () {
   this.timeout(180_000); // builds on a fresh machine
   const eslint = new ESLint({
     cwd: ROOT,
-    overrideConfig: tseslint.configs.disableTypeChecked as ESLint.Options['overrideConfig'],
     ruleFilter: ({ ruleId }) => ruleId === RULE,
   });
 

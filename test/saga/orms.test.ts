@@ -15,11 +15,9 @@ interface Tables {
 const orgs = pgTable('orgs', { slug: text().primaryKey() });
 
 // The two recipes of docs/library.md.
-// eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- a pool lends a real client
 const drizzleOn = (tx: pg.ClientBase) => drizzle(tx as pg.PoolClient);
 const kyselyOn = (tx: pg.ClientBase) => {
   const pool = {
-    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- as above
     connect: () => Promise.resolve(tx as pg.PoolClient),
     end: () => Promise.resolve(),
   };

@@ -17,7 +17,7 @@ export function rejectCardData(
   keyOf: (request: FastifyRequest) => string = () => '',
   isExempt: (path: JsonPath) => boolean = () => false,
 ) {
-  // eslint-disable-next-line @typescript-eslint/require-await -- a hook without `done` must be async
+  // oxlint-disable-next-line typescript/require-await -- a hook without `done` must be async
   return async (request: FastifyRequest): Promise<void> => {
     const type = API_PROBLEMS['card-data-refused'];
     if (isCardNumber(keyOf(request)))

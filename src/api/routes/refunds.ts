@@ -142,7 +142,7 @@ function requireStatedAmount(request: FastifyRequest): void {
 
 const hasBody = ({ headers }: FastifyRequest): boolean => headers['content-type'] !== undefined;
 
-// eslint-disable-next-line @typescript-eslint/require-await -- async, like the hooks beside it
+// oxlint-disable-next-line typescript/require-await -- async, like the hooks beside it
 async function noBodyAsEmpty(request: FastifyRequest): Promise<void> {
   if (!hasBody(request)) request.body = {};
 }

@@ -7,7 +7,7 @@ const mayBeEmpty = new WeakSet<IncomingMessage>();
  * An `onRequest` hook for routes whose body is optional. Many clients send a media type without a body, so the hook
  * removes it. With chunked encoding, only the parser can see that the body is empty.
  */
-// eslint-disable-next-line @typescript-eslint/require-await -- a hook without `done` must be async
+// oxlint-disable-next-line typescript/require-await -- a hook without `done` must be async
 export async function allowEmptyBody({ headers, raw }: FastifyRequest): Promise<void> {
   if ((headers['content-length'] ?? '0') !== '0') return;
   if (headers['transfer-encoding'] === undefined) {
@@ -22,7 +22,7 @@ export async function allowEmptyBody({ headers, raw }: FastifyRequest): Promise<
 export const isEmptyAllowed = (request: IncomingMessage): boolean => mayBeEmpty.has(request);
 
 /** A `preValidation` hook for routes whose body has no required meaning. PHP encodes an empty object as `[]`. */
-// eslint-disable-next-line @typescript-eslint/require-await -- a hook without `done` must be async
+// oxlint-disable-next-line typescript/require-await -- a hook without `done` must be async
 export async function emptyArrayAsNoBody(request: FastifyRequest): Promise<void> {
   if (Array.isArray(request.body) && request.body.length === 0) request.body = null;
 }

@@ -67,7 +67,7 @@ export function applyOnce<Result>(
  *   tx.query('update flights set seats = seats + 1 where id = $1', [flight]),
  * );
  */
-// eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller knows what its step stored
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what its step stored
 export function compensateOnce<Result = unknown>(
   db: pg.Pool | pg.ClientBase,
   call: Omit<KeyedCall, 'request'> & { readonly stepKey: string },

@@ -109,6 +109,12 @@ describe('@order-saga/client, installed in an empty project,', function () {
   async function compile(file: string, source: string, ...flags: string[]): Promise<string> {
     await writeFile(join(project.folder, file), source);
     const strict = ['--strict', '--exactOptionalPropertyTypes', '--module', 'nodenext'];
-    return runIn(project.folder, join(ROOT, 'node_modules/.bin/tsc'), ...strict, ...flags, file);
+    return runIn(
+      project.folder,
+      join(ROOT, 'node_modules/typescript/bin/tsc'),
+      ...strict,
+      ...flags,
+      file,
+    );
   }
 });
