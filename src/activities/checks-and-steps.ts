@@ -28,8 +28,10 @@ export type ReadOrder = (tenant: string, orderId: string) => Promise<StoredOrder
 export function shopStepActivities(services: ShopServices, read: ReadOrder) {
   return {
     /**
+     * Calls a check, unless the row shows that it has passed.
+     *
      * A check need not repeat its result. If it rejected an order that it had passed before a restore of Temporal, the
-     * workflow would not know of the charge. So it is not called once the row shows that it has passed.
+     * workflow would not know of the charge.
      */
     async runCheck(call: ShopCall, attempt: StepAttempt): Promise<object> {
       const order = await orderOf(call, attempt);
@@ -84,7 +86,7 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
     return Object.fromEntries(Object.entries(result).filter(([field]) => field !== 'code'));
   }
 
-  /** @throws Error, which is retried. The reconciler brings back a row that a restore has lost. */
+  /** Reads the order's row. @throws Error, which is retried. The reconciler brings back a row that a restore has lost. */
   async function orderOf({ orderId }: ShopCall, attempt: StepAttempt): Promise<StoredOrder> {
     const order = await read(attempt.tenant ?? '', orderId);
     if (order === undefined) throw new Error('Postgres does not have the order');
@@ -92,7 +94,7 @@ export function shopStepActivities(services: ShopServices, read: ReadOrder) {
     return order;
   }
 
-  /** @throws Error, which is retried, because another worker may have the entry. */
+  /** Finds a service in the settings. @throws Error, which is retried, because another worker may have the entry. */
   function serviceOf(kind: ShopStepKind, name: string): ShopService {
     const service = services[kind].find((one) => one.name === name);
     if (service !== undefined) return service;

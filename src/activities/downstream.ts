@@ -143,7 +143,7 @@ export async function postCompensation(
   return { ...reportedIn(response.body ?? {}, call, attempt), outcome };
 }
 
-/** The contract's facts, and the other fields that the step declares in `details`. An unusable one fails no order. */
+/** Picks the contract's facts, and the other fields that the step declares in `details`. An unusable one fails no order. */
 function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAttempt): Facts {
   const { key, path, label = path, flaws } = call;
   const usable = Object.entries(body)
@@ -179,7 +179,11 @@ function post(
 const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>
   `${label} returned ${summaryOf(response)}`;
 
-/** The call may have taken effect, so it is retried under the same key. @param flaw of the body, if the status is 2xx. */
+/**
+ * Makes the failure that has Temporal retry the call under the same key, because it may have taken effect.
+ *
+ * @param flaw of the body, if the status is 2xx.
+ */
 function unknownOutcome(
   call: KeyedPost,
   response: ServiceResponse,
@@ -200,7 +204,7 @@ function unknownOutcome(
   });
 }
 
-/** Such as " (payment_unreadable: the provider has charged $20.00)". */
+/** Explains an error response, as in " (payment_unreadable: the provider has charged $20.00)". */
 function causeOf({ status, problem, body = {} }: ServiceResponse): string {
   // A framework's own error may quote the order, so the message does not.
   if (status >= 400 && status < 500 && problem === undefined)

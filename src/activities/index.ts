@@ -7,6 +7,8 @@ export type Activities = ReturnType<typeof createActivities> &
   ReturnType<typeof shopStepActivities>;
 
 /**
+ * Makes the activities of the workflow's own steps.
+ *
  * @param service reads `<NAME>_URL` and `<NAME>_TOKEN` from the configuration.
  * @param capabilities of the payment service.
  */

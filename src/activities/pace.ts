@@ -2,8 +2,8 @@
  * Spaces out one worker's calls to one service. A call that keeps getting 429 repeats in a line of its own, because the
  * limit may be about its customer or its endpoint alone. Such calls then neither slow down the others nor take their turns.
  */
-import { createAdaptiveLine } from './adaptive-line.js';
-import type { AdaptiveLine } from './adaptive-line.js';
+import { createRateLimiter } from './rate-limiter.js';
+import type { RateLimiter } from './rate-limiter.js';
 
 /** A call that has had this many 429s in a row moves to the other line. */
 const SET_ASIDE_AFTER = 3;
@@ -40,7 +40,7 @@ export interface Turn {
 export interface Pace {
   /** Waits until a task may leave the overflow queue. That is also its call's turn, unless it has had a 429. */
   readonly takePollTurn: (signal: AbortSignal) => Promise<unknown>;
-  /** @returns false if the turn does not come in time. @throws the signal's reason. */
+  /** Waits until a call may be sent. @returns false if the turn does not come in time. @throws the signal's reason. */
   readonly takeTurn: (turn: Turn) => Promise<boolean>;
   /** Reports a 429. @param sentMs by `performance.now`. */
   readonly slowDown: (call: PacedCall, sentMs: number) => void;
@@ -51,11 +51,11 @@ export interface Pace {
 }
 
 export function createPace(): Pace {
-  const [main, aside] = [createAdaptiveLine(), createAdaptiveLine()];
+  const [main, aside] = [createRateLimiter(), createRateLimiter()];
   const streaks = new Map<string, Streak>();
   let ofService: Streak | undefined;
   const countOf = (key: string): number => streaks.get(key)?.count ?? 0;
-  const lineOf = (key: string): AdaptiveLine => (countOf(key) < SET_ASIDE_AFTER ? main : aside);
+  const lineOf = (key: string): RateLimiter => (countOf(key) < SET_ASIDE_AFTER ? main : aside);
 
   return {
     takePollTurn: (signal) => main.takeTurn(PRIORITIES.queued, signal),

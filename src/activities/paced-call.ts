@@ -35,7 +35,7 @@ interface Call extends PacedCall {
   readonly send: () => Promise<ServiceResponse>;
 }
 
-/** @returns any response but a 429. @throws ApplicationFailure `StepLimited`. */
+/** Sends a call when it has its turn. @returns any response but a 429. @throws ApplicationFailure `StepLimited`. */
 export async function callAtPace(
   { limit }: PacedService,
   attempt: StepAttempt,
@@ -64,8 +64,8 @@ export async function callAtPace(
 }
 
 /**
- * For a task of the overflow queue. It repeats the call within the attempt, because Temporal's retry would go to the
- * back of the queue.
+ * Sends the call of a task from the overflow queue. It repeats a 429 within the attempt, because Temporal's retry would
+ * go to the back of the queue.
  */
 async function callInTurn(
   pace: Pace,

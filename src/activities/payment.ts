@@ -13,7 +13,11 @@ const DECLINE = { 'payment-declined': FAILURES.paymentDeclined };
 
 const pathOf = (chargeKey: string): string => `/charges/${encodeURIComponent(chargeKey)}`;
 
-/** @param hasPending whether the service has that capability. Without it, a 202 is an unknown result. */
+/**
+ * Makes the activities that call the payment service.
+ *
+ * @param hasPending whether the service has that capability. Without it, a 202 is an unknown result.
+ */
 export function paymentActivities(payment: Service, hasPending: boolean) {
   return {
     /** Charges once, however often it is called with the key. With manual capture it only places a hold. */

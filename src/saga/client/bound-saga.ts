@@ -18,7 +18,7 @@ import type { KeyedRequest } from '../postgres/records.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
 import type { Changed } from '../postgres/step-writer.js';
 import type { SagaOptions, StartOptions } from './options.js';
-import type { Ending, OnCommit } from './recovery/outcomes.js';
+import type { OutcomeToSave, OnCommit } from './recovery/outcomes.js';
 import type { Recovered } from './recovery/recovery.js';
 import type { HistoryFacts, HistoryOptions } from './recovery/sync-from-history.js';
 import type { RowOptions, StartResult } from './start/idempotent-start.js';
@@ -141,7 +141,7 @@ type Internals<Input> = {
   /** @internal */
   planOf: (saga: SagaInstance<Input>) => readonly string[];
   /** @internal */
-  saveOutcome: (saga: SagaInstance<Input>, ending: Ending) => Promise<Decision>;
+  saveOutcome: (saga: SagaInstance<Input>, toSave: OutcomeToSave) => Promise<Decision>;
   /** @internal */
   saveResult: (workflowId: string, run: CompletedRun) => Promise<Decision>;
   /** @internal */

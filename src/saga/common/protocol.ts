@@ -55,8 +55,7 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
    */
   readonly isPrioritized?: boolean;
   /**
-   * The one flag for what workers of 0.3.0 cannot replay. A failing compensation then holds up the next one only
-   * briefly, a waiting step records when it expires, and a limit does not use up a step's deadline.
+   * The one flag for what workers of 0.3.0 cannot replay. Read it through the predicates in `../workflow/flags.ts`.
    * Only the order app sets it, from its upgrade level 5.
    * @internal
    */

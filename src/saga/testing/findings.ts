@@ -1,5 +1,5 @@
 import type { FailurePoint } from './failure-points.js';
-import type { Ending } from './run-trial.js';
+import type { TrialResult } from './run-trial.js';
 import type { Call, Trial } from './trial.js';
 
 export interface Finding {
@@ -45,19 +45,19 @@ export function judgeStep(
   return [{ point: point.name, step, kind, message }];
 }
 
-export function judgeWorkflow(point: FailurePoint, ending: Ending, trial: Trial): Finding[] {
+export function judgeWorkflow(point: FailurePoint, result: TrialResult, trial: Trial): Finding[] {
   const { calls, isReached } = trial;
   const step = trial.stuck?.step;
   const found = (why: string): Finding[] => {
     const message = `${point.name}: ${why}. ${describeCalls(calls)}`;
     return [{ point: point.name, kind: 'workflow', message, ...(step !== undefined && { step }) }];
   };
-  if ('why' in ending) return found(ending.why);
+  if ('why' in result) return found(result.why);
   if (!isReached)
     return found('the saga never came to this point. Use an input that runs every step');
-  if (ending.status === point.ends) return [];
-  const reason = ending.status === 'cancelled' ? ` (${ending.reason})` : '';
-  return found(`the saga was ${ending.status}${reason}, but must be ${point.ends}`);
+  if (result.status === point.ends) return [];
+  const reason = result.status === 'cancelled' ? ` (${result.reason})` : '';
+  return found(`the saga was ${result.status}${reason}, but must be ${point.ends}`);
 }
 
 export function describeCalls(calls: readonly Call[]): string {

@@ -14,7 +14,7 @@ import type { FailurePoint } from './failure-points.js';
 import { judgeStep, judgeWorkflow } from './findings.js';
 import type { Finding } from './findings.js';
 import { runTrial } from './run-trial.js';
-import type { Ending } from './run-trial.js';
+import type { TrialResult } from './run-trial.js';
 import { createTrial } from './trial.js';
 import type { Trial } from './trial.js';
 import type { Started } from './worker.js';
@@ -74,10 +74,10 @@ export async function measure<Input>(
   const trial = createTrial({ saga, point, isInside, environment, causeEvent });
   const before = await readEffects();
   const readBystanderChanges = await watch(bystander);
-  let ending = await run(saga, id, input);
+  let outcome = await run(saga, id, input);
   const after = afterCommitOf(saga);
-  if (after !== undefined && ending.status === 'confirmed') {
-    ending = await run(after, afterCommitId(id), { input, result: ending.result });
+  if (after !== undefined && outcome.status === 'confirmed') {
+    outcome = await run(after, afterCommitId(id), { input, result: outcome.result });
   }
   const atEnd = await readEffects();
   await trial.settle();
@@ -89,10 +89,14 @@ export async function measure<Input>(
     bystanderChanges: await readBystanderChanges(),
     readEffect,
     hasLateEffect: last.some(([step, value]) => value !== atEnd.get(step)),
-    problems: judgeWorkflow(point, ending, trial),
+    problems: judgeWorkflow(point, outcome, trial),
   };
 
-  function run<Own>(definition: SagaDefinition<Own>, sagaId: string, own: Own): Promise<Ending> {
+  function run<Own>(
+    definition: SagaDefinition<Own>,
+    sagaId: string,
+    own: Own,
+  ): Promise<TrialResult> {
     const start: SagaStart<Own> = {
       inputVersion: 2,
       tenant: 'test',

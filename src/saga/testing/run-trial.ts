@@ -15,7 +15,7 @@ const TIMEOUT_MS = 60_000;
 const FATAL_TASK_CAUSES: ReadonlySet<unknown> = new Set([14, 23, 24]);
 
 /** A workflow's result, or why it has none. */
-export type Ending =
+export type TrialResult =
   SagaOutcome | { readonly status: 'terminated' | 'broken'; readonly why: string };
 
 /** Runs the saga's workflow, and then its repair after a terminate, or itself again after a reset. */
@@ -25,15 +25,15 @@ export async function runTrial(
   saga: SagaDefinition,
   start: SagaStart,
   trial: Trial,
-): Promise<Ending> {
-  const ending = await run(saga.workflow, start.workflowId, start);
-  if (ending.status !== 'terminated') return ending;
+): Promise<TrialResult> {
+  const result = await run(saga.workflow, start.workflowId, start);
+  if (result.status !== 'terminated') return result;
   const again = { ...start, isFirstStart: false };
   return trial.point.fault === 'reset'
     ? run(saga.workflow, `reset-${start.id}`, again)
     : run(saga.repair, repairWorkflowId(start.id), again);
 
-  async function run(type: string, workflowId: string, input: SagaStart): Promise<Ending> {
+  async function run(type: string, workflowId: string, input: SagaStart): Promise<TrialResult> {
     const handle = await client.workflow.start(type, { taskQueue, workflowId, args: [input] });
     const result = resultOf(handle, type);
     const ended = new AbortController();
@@ -49,7 +49,7 @@ export async function runTrial(
   }
 }
 
-async function resultOf(handle: WorkflowHandle, type: string): Promise<Ending> {
+async function resultOf(handle: WorkflowHandle, type: string): Promise<TrialResult> {
   try {
     const outcome: unknown = await handle.result();
     if (isOutcome(outcome)) return outcome;

@@ -30,7 +30,7 @@ const RELEASE_WAIT_MS = REPORT_MARGIN_MS / 2;
 /** Shown only if the call is stuck. */
 const STILL_PENDING = 'The service has accepted the call, and its result is still pending';
 
-export interface Ending {
+export interface CallOutcome {
   readonly result?: unknown;
   readonly error?: Error;
   readonly isCalled: boolean;
@@ -39,7 +39,7 @@ export interface Ending {
 export type Leased =
   | { readonly settled: StepRecord }
   /** @returns the step, if an operator or another run has settled it meanwhile. */
-  | { readonly release: (ending: Ending) => Promise<StepRecord | undefined> };
+  | { readonly release: (outcome: CallOutcome) => Promise<StepRecord | undefined> };
 
 export type Row = (Pick<OpenSaga, 'decision' | 'steps'> & Partial<OpenSaga>) | undefined;
 
@@ -71,8 +71,8 @@ export async function leaseCall(
     return settled === undefined ? retryIfInFlight(new CallInFlight()) : { settled };
   }
   return {
-    release: async (ending) => {
-      const end = { token, ...attemptEndOf(saga.definition, context, ending) };
+    release: async (outcome) => {
+      const end = { token, ...attemptEndOf(saga.definition, context, outcome) };
       const releasing = store.stuckCalls.releaseLease(context, name, end, planned);
       const settled = releasing.then(settledIn, (error: unknown) => {
         log.warn('could not store the end of an attempt; its lease expires', { step: name, error });
@@ -105,7 +105,7 @@ export async function recallRow(saga: SagaRuntime, context: StepContext, row: Ro
 function attemptEndOf(
   definition: SagaDefinition,
   context: StepContext,
-  { result, error, isCalled }: Ending,
+  { result, error, isCalled }: CallOutcome,
 ): Omit<AttemptEnd, 'token'> {
   const field = persistentFieldOf(context);
   const { details: fields, rejections } = findStep(definition, context.step) ?? {};

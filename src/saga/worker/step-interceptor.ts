@@ -27,7 +27,7 @@ import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
 import { isReset } from './execution.js';
 import { isLate, markLate } from './late-attempt.js';
-import type { Ending, Leased, Row } from './leased-call.js';
+import type { CallOutcome, Leased, Row } from './leased-call.js';
 import { warnOfMisspeltDetails } from './setup-checks.js';
 
 export interface AttemptReport extends Pick<
@@ -120,17 +120,17 @@ function runStep(
     if (before !== undefined) return skipped(before);
     const leased = await leasing?.lease(context, current);
     if (leased !== undefined && 'settled' in leased) return skipped(leased.settled);
-    const ending = await callOnce(() => ({ ...begin(), ...earlierCallsIn(current) }), toFailure);
-    const settled = await leased?.release(ending);
-    if (ending.error === undefined) return { attempts, result: ending.result };
+    const outcome = await callOnce(() => ({ ...begin(), ...earlierCallsIn(current) }), toFailure);
+    const settled = await leased?.release(outcome);
+    if (outcome.error === undefined) return { attempts, result: outcome.result };
     if (settled !== undefined && settled[field] !== 'refused') return skipped(settled);
-    throw ending.error;
+    throw outcome.error;
   });
 
   async function callOnce(
     begin: () => StepAttempt,
     toFailure: (error: unknown) => Error,
-  ): Promise<Ending> {
+  ): Promise<CallOutcome> {
     let isCalled = false;
     try {
       if (context.inputError) throw ApplicationFailure.nonRetryable(context.inputError.message);

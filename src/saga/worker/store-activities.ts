@@ -81,8 +81,8 @@ export function createStoreActivities(
     const saga = sagaNamed(write.saga);
     const { workflowId, runId } = execution();
     const { record, limits } = start;
-    const ending = { outcome, steps, record, ttlSeconds: limits.recordTtlSeconds, runId };
-    const decision = await saga.saveOutcome(start, ending).catch(retryIfInFlight);
+    const toSave = { outcome, steps, record, ttlSeconds: limits.recordTtlSeconds, runId };
+    const decision = await saga.saveOutcome(start, toSave).catch(retryIfInFlight);
     if (isLaterRun(write)) {
       await within(RELEASE_WAIT_MS, saga.releaseOtherRuns(start, start.plan, workflowId)).catch(
         (error: unknown) => {

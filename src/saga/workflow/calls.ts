@@ -23,7 +23,7 @@ import type {
 import { callSummary, ifShown, labelsOf } from './display.js';
 import { runLocally } from './local-step.js';
 import type { StepCall } from './local-step.js';
-import { aheadOfNewSagas, BEHIND_ALL } from './priority.js';
+import { BEHIND_ALL, withBegunPriority } from './priority.js';
 import type { Progress } from './progress.js';
 import { schedule, toStepResult } from './schedule.js';
 import { scheduleStep } from './start-over.js';
@@ -66,7 +66,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     return start.hasFixedDeadlines ? { ...start.limits, stepTimeoutMs: own.stepTimeoutMs } : own;
   }
 
-  /** `isRepeat` is true for a waiting step's later calls. Their rejection is never that of the only call. */
+  /** Runs a forward step. `isRepeat` is true for a waiting step's later calls. Their rejection is never that of the only call. */
   function runStep(
     name: string,
     stepInput: object,
@@ -76,7 +76,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     const hasBegun = isRepeat || progress.steps().some(({ endedAt }) => endedAt !== undefined);
     const callWithin = (deadlineMs: number, change?: Partial<StepContext>): StepCall => {
       const call = callOf(name, 'forward', stepInput, deadlineMs, change);
-      return hasBegun ? preferred(call) : call;
+      return hasBegun ? withBegunPriority(start, call) : call;
     };
     const run = (call: StepCall): Promise<StepResult> => scheduleStep(start, call, stepDeadlineMs);
     if (isRepeat) return run(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
@@ -91,7 +91,10 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     ).then(toStepResult);
   }
 
-  /** A compensation or a forward-only step, retried until it would need an operator. A stuck one has no deadline. */
+  /**
+   * Builds the call of a compensation or a forward-only step. It is retried until it would need an operator, and a stuck
+   * one has no deadline.
+   */
   function persistentCall(name: string, isStuck: boolean, more?: Partial<StepContext>): StepCall {
     const step = stepOf(definition, name);
     const { item } = partsOf(definition, name);
@@ -111,12 +114,10 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       // The empty name makes a worker of 0.1.0, which does not know `inputError`, fail instead of calling the service.
       change = { saga: '', inputError: { saga: context.saga, message: errorText(message) } };
     }
-    return preferred(callOf(name, direction, activityInput, deadlineMs, { ...more, ...change }));
-  }
-
-  /** A stuck call keeps its own priority. */
-  function preferred(call: StepCall): StepCall {
-    return { ...call, options: { ...aheadOfNewSagas(start), ...call.options } };
+    return withBegunPriority(
+      start,
+      callOf(name, direction, activityInput, deadlineMs, { ...more, ...change }),
+    );
   }
 
   function callOf(
@@ -169,7 +170,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
   }
 }
 
-/** A waiting step's later call has no new effect, and its activity succeeds although the result may still be pending. */
+/** Marks a waiting step's later call as a poll. It has no new effect, and succeeds even if the result is still pending. */
 function asPoll(call: StepCall): StepCall {
   const { key, sagaStep } = call.input;
   const input = { ...call.input, sagaStep: { ...sagaStep, isPoll: true } };

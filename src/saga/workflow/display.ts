@@ -41,7 +41,7 @@ export function callSummary(action: string, key: string, sagaId: string): string
 /** Temporal allows 400 bytes, including the JSON encoding. */
 const MAX_SUMMARY_BYTES = 300;
 
-/** Counts each character as JSON encodes it, where a control character takes six bytes. */
+/** Cuts a summary to the size that Temporal allows. It counts the JSON, in which a control character takes six bytes. */
 export function shorten(summary: string): string {
   let text = summary.slice(0, MAX_SUMMARY_BYTES);
   const encoder = new TextEncoder();

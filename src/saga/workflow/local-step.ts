@@ -29,7 +29,11 @@ export interface StepCall {
   };
 }
 
-/** @param fallBack retries the call as a regular activity, within what is left of the deadline. */
+/**
+ * Tries a call once as a local activity.
+ *
+ * @param fallBack retries the call as a regular activity, within what is left of the deadline.
+ */
 export async function runLocally(
   { activity, input, options }: StepCall,
   deadlineMs: number,
@@ -59,7 +63,10 @@ export async function runLocally(
   }
 }
 
-/** The first timer is shielded. It ends the workflow task, after which a run and its replay agree about a cancel. */
+/**
+ * Waits before the retry. The first timer cannot be cancelled: it ends the workflow task, after which a run and its replay
+ * agree about a cancel.
+ */
 async function backOff(requestedMs: number, leftMs: number, deadlineMs: number): Promise<void> {
   const firstMs = Math.min(FIRST_BACKOFF_MS, maxBackoffMs(deadlineMs));
   await CancellationScope.nonCancellable(() => sleep(firstMs, { summary: 'Backoff' }));

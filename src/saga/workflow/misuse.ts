@@ -12,7 +12,7 @@ export type Phase =
 const SHAPE =
   'Await each step and commit() in try, call abort(error) in catch, and await compensate() in finally.';
 
-/** @param call such as `step("hotel")` or `commit()`. */
+/** Makes the error for a call at the wrong time. @param call such as `step("hotel")` or `commit()`. */
 export const misuse = (workflow: string, call: string, phase: Phase): TypeError =>
   new TypeError(`${workflow} called ${call} ${mistakeOf(call, phase)}`);
 

@@ -28,6 +28,7 @@ import type {
 import type { SagaCalls } from './calls.js';
 import { ifShown } from './display.js';
 import { applicationFailureOf } from './failures.js';
+import { hasHeadStarts } from './flags.js';
 import { messageOf } from './progress.js';
 import type { Progress } from './progress.js';
 
@@ -38,11 +39,12 @@ import type { Progress } from './progress.js';
  */
 export function openPersistentCalls(
   definition: SagaDefinition,
-  { id, input, plan, isLevel5 }: SagaStart,
+  start: SagaStart,
   progress: Progress,
   calls: SagaCalls,
   run: (name: string, isStuck: boolean) => Promise<StepResult> = calls.runPersistent,
 ): (steps: readonly string[]) => Promise<void> {
+  const { id, input, plan } = start;
   const field = persistentFieldOf(definition);
   const ids = { [definition.idField]: id };
   /** By step, the operator actions that are not handled yet. */
@@ -63,7 +65,7 @@ export function openPersistentCalls(
     });
   }
 
-  return isLevel5 ? withHeadStarts : untilEachIsStuck;
+  return hasHeadStarts(start) ? withHeadStarts : untilEachIsStuck;
 
   /** Begins each call once the one before has ended, is stuck, or has had its head start. The saga waits for all. */
   async function withHeadStarts(steps: readonly string[]): Promise<void> {
@@ -109,7 +111,7 @@ export function openPersistentCalls(
     await Promise.all(stuck);
   }
 
-  /** @returns the failure, or undefined if the call is settled now. */
+  /** Runs the call's activity, with its retries. @returns the failure, or undefined if the call is settled now. */
   async function attempt(
     name: string,
     isStuck: boolean,
@@ -130,7 +132,7 @@ export function openPersistentCalls(
     }
   }
 
-  /** @returns false if the row says that an earlier run or an operator has settled the step. */
+  /** Asks for an operator. @returns false if the row says that an earlier run or an operator has settled the step. */
   async function markStuck(name: string, failure: TemporalFailure): Promise<boolean> {
     const cause = messageOf(failure);
     progress.update(name, { [field]: 'stuck' }, { error: failure });
@@ -184,7 +186,7 @@ export function openPersistentCalls(
     }
   }
 
-  /** An operator's action must not race a call, so it cancels the activity and waits for it to end. */
+  /** Retries a stuck call until it ends or an operator acts. An action must not race a call, so it waits for the cancel. */
   async function retryUntilAction(name: string): Promise<void> {
     const scope = new CancellationScope();
     const retrying = scope.run(() => attempt(name, true));

@@ -1,11 +1,18 @@
 import type { ActivityOptions } from '@temporalio/workflow';
 import { PRIORITIES } from '../common/index.js';
 import type { SagaStart } from '../common/index.js';
+import type { StepCall } from './local-step.js';
 
 type PriorityOption = Pick<ActivityOptions, 'priority'>;
 
 export const BEHIND_ALL: PriorityOption = { priority: { priorityKey: PRIORITIES.stuck } };
 
-/** Empty unless the user has asked for priorities. An activity inherits its workflow's fairness key. */
+/** Returns the priority of a saga that has begun, if the user has asked for priorities. An activity inherits its workflow's fairness key. */
 export const aheadOfNewSagas = ({ isPrioritized }: SagaStart): PriorityOption =>
   isPrioritized ? { priority: { priorityKey: PRIORITIES.begun } } : {};
+
+/** Puts a call ahead of new sagas, unless it has a priority of its own, as a stuck call does. */
+export const withBegunPriority = (start: SagaStart, call: StepCall): StepCall => ({
+  ...call,
+  options: { ...aheadOfNewSagas(start), ...call.options },
+});

@@ -38,7 +38,7 @@ interface Cause {
 export interface Progress {
   readonly steps: () => readonly StepRecord[];
   readonly of: (name: string) => StepRecord;
-  /** Also notes the time of a start or an end. */
+  /** Changes a step's record, and notes the time of a start or an end. */
   readonly update: (name: string, change: Partial<StepRecord>, cause?: Cause) => void;
   readonly enter: (status: SagaStatus) => void;
 }

@@ -25,7 +25,7 @@ import type { Call, StepFailure } from './step-runs.js';
 /** The result travels in payloads together with the input, and Temporal allows 2 MB for each. */
 const MAX_RESULT_BYTES = 262_144;
 
-/** One run of a saga, without its types. `Saga` documents the methods. */
+/** Opens one run of a saga, without its types. `Saga` documents the methods. */
 export function runSaga(definition: SagaDefinition, start: SagaStart, progress: Progress) {
   const { workflow } = definition;
   const { plan } = start;
@@ -37,6 +37,8 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
   return { step, all, reject, commit, abort, compensate, finish };
 
   /**
+   * Runs a declared step, and returns its result.
+   *
    * `stepKeys` in src/saga/common/plan.ts makes the step's key and that of its compensation. `callOf` in calls.ts adds
    * the key to the activity's input, and the activity sends it as `Idempotency-Key`.
    */
@@ -71,7 +73,7 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
     return batch.length > 1 && patched(`parallel:${first}`) ? [batch] : batch.map((call) => [call]);
   }
 
-  /** None if the plan lacks the step, and one per item if it has `each`. */
+  /** Returns a step's names in the plan: none if the plan lacks it, and one per item if it has `each`. */
   function plannedAs(name: string): string[] {
     return plan.filter((one) => partsOf(definition, one).step === name);
   }

@@ -7,7 +7,7 @@ import type { StepCall } from './local-step.js';
 /** Returns the call that takes a failed one's place, or throws the error. */
 type Recover = (call: StepCall, error: unknown) => Promise<StepResult>;
 
-/** Starts over if no worker could decode the input. */
+/** Runs a call's activity, and starts it over if no worker could decode the input. */
 export function schedule(call: StepCall, recover?: Recover): Promise<StepResult> {
   const { activity, input, options } = call;
   return scheduleActivity<unknown>(activity, [input], options).then(
@@ -20,7 +20,10 @@ export function schedule(call: StepCall, recover?: Recover): Promise<StepResult>
   );
 }
 
-/** A worker without the plugin returns the bare result. The history keeps it, so the saga must be able to go on. */
+/**
+ * Reads what an activity has returned. A worker without the plugin returns the bare result. The history keeps that, so
+ * the saga must be able to go on.
+ */
 export function toStepResult(returned: unknown): StepResult {
   const { attempts, ...rest } = Object(returned) as Record<string, unknown>;
   const isWrapped =
@@ -31,17 +34,17 @@ export function toStepResult(returned: unknown): StepResult {
   return { attempts: 1, result: returned };
 }
 
-/** Attempts count from 1 again, so a rejection must not pass for that of the only call. */
-export const repeated = (call: StepCall): StepCall => withContext(call, { isFirstStart: false });
+/** Marks a call as not the first. Attempts count from 1 again, so its rejection could pass for that of the only call. */
+export const asRepeat = (call: StepCall): StepCall => withContext(call, { isFirstStart: false });
 
 /**
- * As `repeated`, and the step's count of attempts goes on.
+ * Marks a call as a repeat, and continues the step's count of attempts.
  *
  * @param attempts how many of the last activity's attempts may have taken effect. It is 1 if that is not known.
  */
 export function afterAttempts(call: StepCall, attempts: number): StepCall {
   const earlierAttempts = (call.input.sagaStep.earlierAttempts ?? 0) + attempts;
-  return withContext(repeated(call), { earlierAttempts });
+  return withContext(asRepeat(call), { earlierAttempts });
 }
 
 export function withContext(call: StepCall, change: Partial<StepContext>): StepCall {

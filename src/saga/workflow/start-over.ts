@@ -3,44 +3,78 @@ import { ActivityFailure, sleep, TimeoutFailure } from '@temporalio/workflow';
 import { allowedDelayMs, FIRST_BACKOFF_MS, SAGA_FAILURES } from '../common/index.js';
 import type { Overflow, SagaStart, StepResult } from '../common/index.js';
 import { applicationFailureOf, requestedDelayMs } from './failures.js';
+import { outlastsRateLimits } from './flags.js';
 import type { StepCall } from './local-step.js';
-import { aheadOfNewSagas } from './priority.js';
-import { afterAttempts, repeated, schedule, withContext } from './schedule.js';
+import { withBegunPriority } from './priority.js';
+import { afterAttempts, asRepeat, schedule, withContext } from './schedule.js';
 
 /** When a step ends if its service returns only 429. The manual promises three deadlines, with the time for the tasks. */
 const STALLED_DEADLINES = { least: 2.4, most: 2.7 };
 
 const MAX_LATE_STARTS = 2;
 
-/**
- * Why an activity has ended without a result:
- * - `queued`: no attempt has begun.
- * - `cut-off`: the deadline came during the first attempt.
- * - `retry-queued`: an attempt had failed, and its retry had not begun.
- * - `late`: an attempt has failed after a long time in the queue.
- * - `limited`: the last attempt before the deadline has met a limit.
- * - `failed`: the service had its time, or has given a final error.
- */
-type Ending = 'queued' | 'cut-off' | 'retry-queued' | 'late' | 'limited' | 'failed';
+/** Why an activity has ended without a result. The table above `scheduleStep` explains each. */
+type FailureKind = 'queued' | 'cut-off' | 'retry-queued' | 'late' | 'limited' | 'failed';
 
-/** @param deadlineMs of each start-over. The first call may have less. */
+/** What `scheduleStep` needs of Temporal. */
+export interface Scheduler {
+  readonly schedule: typeof schedule;
+  readonly pause: (delayMs: number) => Promise<void>;
+  readonly now: () => number;
+}
+
+const TEMPORAL: Scheduler = {
+  schedule,
+  pause: (delayMs) => sleep(delayMs, { summary: 'Backoff' }),
+  now: () => Date.now(),
+};
+
+/**
+ * Runs a forward step's activity. If that ends without a result, the step starts over under the same key, or fails:
+ *
+ * | Ending         | What has happened                              | In the main queue | In an overflow queue         |
+ * | -------------- | ---------------------------------------------- | ----------------- | ---------------------------- |
+ * | an `Overflow`  | A worker has found the service at its limit    | Move to its queue | (does not occur)             |
+ * | `limited`      | The last attempt has met a limit               | Start over        | Start over                   |
+ * | `queued`       | No attempt has begun                           | Start over        | Start over                   |
+ * | `cut-off`      | The deadline came during the first attempt     | Last chance       | Start over                   |
+ * | `retry-queued` | An attempt failed, and its retry has not begun | Last chance       | Late start, then last chance |
+ * | `late`         | An attempt failed after long in the queue      | Late start        | Late start                   |
+ * | `failed`       | The service had its time, or a final error     | Fail              | Late start, unless final     |
+ *
+ * - Each start-over has a new deadline, and is in the main queue.
+ * - A step has two late starts and one last chance, and fails once they are used up. They are counted because the call
+ *   itself may be what stops the worker. They go ahead of new sagas because the call may have taken effect.
+ * - In the main queue, the first two rows fail the step once the service has returned only 429 for `STALLED_DEADLINES`.
+ *
+ * A worker reports an `Overflow` or a `late` attempt as a non-retryable failure. That ends only the activity, so that this
+ * function decides. `src/saga/worker/late-attempt.ts` marks a late attempt. In the app, `src/activities/paced-call.ts`
+ * throws the `Overflow`, `pace.ts` and `rate-limiter.ts` beside it set the rate, and `src/worker/overflow-queues.ts` serves
+ * the queues.
+ *
+ * @param deadlineMs of each start-over. The first call may have less.
+ */
 export function scheduleStep(
   start: SagaStart,
   first: StepCall,
   deadlineMs: number,
+  { schedule, pause, now }: Scheduler = TEMPORAL,
 ): Promise<StepResult> {
   if (!start.isPrioritized) return schedule(first);
-  if (!start.isLevel5) return scheduleBeforeLevel5(start, first);
-  const firstMs = Date.now();
+  if (!outlastsRateLimits(start)) return scheduleBeforeLevel5(schedule, start, first);
+  const firstMs = now();
   /** For how long the service has returned only 429: what a worker has last reported, and the time since. */
   let stalledMs = 0;
   let lateStarts = 0;
   let isLastChance = false;
   return run(first);
 
-  /** Only a worker names an overflow queue, and only for one activity, because it may be the last to serve that queue. */
+  /**
+   * Schedules one activity, and follows the table if it fails. An overflow queue applies to this activity alone, because
+   * the worker that has named it may be the last to serve it.
+   */
   function run(call: StepCall, overflowQueue?: string): Promise<StepResult> {
-    const begunMs = Date.now();
+    const begunMs = now();
     const canOverflow = overflowQueue === undefined;
     const options = canOverflow ? call.options : optionsIn(overflowQueue, call);
     const placed = withContext({ ...call, options }, { canStartOver: canStartOver(), canOverflow });
@@ -48,17 +82,18 @@ export function scheduleStep(
       const failed = { ...call, input };
       const overflow = overflowOf(error);
       if (overflow !== undefined) return moveTo(overflow, failed, error);
-      const ending = endingOf(error);
-      if (ending === 'queued') return run(again(failed, 0));
+      const kind = failureKindOf(error);
+      if (kind === 'queued') return run(withNewDeadline(failed, 0));
       // The next worker on the main queue tells whether the service is serving calls.
-      if (!canOverflow && ['limited', 'cut-off'].includes(ending)) return run(again(failed, 1));
-      if (ending === 'limited') return waitInMainQueue(failed, error, begunMs);
+      if (!canOverflow && ['limited', 'cut-off'].includes(kind))
+        return run(withNewDeadline(failed, 1));
+      if (kind === 'limited') return waitInMainQueue(failed, error, begunMs);
       // In an overflow queue, every attempt has had to wait.
-      const hasWaited = ending === 'late' || (!canOverflow && isRetryable(error));
+      const hasWaited = kind === 'late' || (!canOverflow && isRetryable(error));
       if (hasWaited && canStartOver()) return startOverLate(failed, error);
-      if (!['cut-off', 'retry-queued'].includes(ending) || isLastChance) throw error;
+      if (!['cut-off', 'retry-queued'].includes(kind) || isLastChance) throw error;
       isLastChance = true;
-      return run(preferred(start, again(failed, 1)));
+      return run(withBegunPriority(start, withNewDeadline(failed, 1)));
     });
   }
 
@@ -70,25 +105,25 @@ export function scheduleStep(
     lateStarts += 1;
     const requestedMs = Math.max(FIRST_BACKOFF_MS, requestedDelayMs(applicationFailureOf(error)));
     await pause(allowedDelayMs(requestedMs, deadlineMs));
-    return run(preferred(start, again(call, 1)));
+    return run(withBegunPriority(start, withNewDeadline(call, 1)));
   }
 
-  /** After a worker that has no overflow queue for the service. */
+  /** Starts a limited step over in the main queue, because its worker has no overflow queue for the service. */
   function waitInMainQueue(call: StepCall, error: unknown, begunMs: number): Promise<StepResult> {
-    stalledMs += Date.now() - begunMs;
+    stalledMs += now() - begunMs;
     if (isGivenUp()) throw error;
-    return run(again(call, 1, atMostLeft(deadlineMs)));
+    return run(withNewDeadline(call, 1, atMostLeft(deadlineMs)));
   }
 
   async function moveTo(overflow: Overflow, call: StepCall, error: unknown): Promise<StepResult> {
-    stalledMs = Math.min(Date.now() - firstMs, overflow.stalledMs);
+    stalledMs = Math.min(now() - firstMs, overflow.stalledMs);
     if (isGivenUp()) throw error;
     if (overflow.delayMs > 0) {
-      const pausedMs = Date.now();
+      const pausedMs = now();
       await pause(allowedDelayMs(overflow.delayMs, atMostLeft(Infinity), deadlineMs));
-      stalledMs += Date.now() - pausedMs;
+      stalledMs += now() - pausedMs;
     }
-    return run(again(call, overflow.earlierAttempts), overflow.taskQueue);
+    return run(withNewDeadline(call, overflow.earlierAttempts), overflow.taskQueue);
   }
 
   function isGivenUp(): boolean {
@@ -100,7 +135,10 @@ export function scheduleStep(
     return Math.min(timeoutMs, Math.max(FIRST_BACKOFF_MS, leftMs));
   }
 
-  /** The task at the head of a long queue is always about to time out. Its call must not be cut off. */
+  /**
+   * Returns the options for an overflow queue, with time for one call after the deadline. The task at the head of a long
+   * queue is always about to time out, and its call must not be cut off.
+   */
   function optionsIn(taskQueue: string, { options }: StepCall): StepCall['options'] {
     return {
       ...options,
@@ -110,7 +148,7 @@ export function scheduleStep(
     };
   }
 
-  function again(
+  function withNewDeadline(
     call: StepCall,
     attempts: number,
     scheduleToCloseTimeout = Math.max(deadlineMs, call.options.startToCloseTimeout),
@@ -120,27 +158,21 @@ export function scheduleStep(
   }
 }
 
-const pause = (delayMs: number): Promise<void> => sleep(delayMs, { summary: 'Backoff' });
-
-/** What workers of 0.3.0 can replay. */
+/** Starts a step over only after a timeout. Library users' sagas and orders from 0.3.0 take this path. */
 function scheduleBeforeLevel5(
+  schedule: Scheduler['schedule'],
   start: SagaStart,
   call: StepCall,
   isLastChance = false,
 ): Promise<StepResult> {
   return schedule(call, (failed, error) => {
-    const ending = timeoutEndingOf(error);
-    if (ending === 'queued') return scheduleBeforeLevel5(start, repeated(failed), isLastChance);
-    if (ending === 'failed' || isLastChance) throw error;
-    return scheduleBeforeLevel5(start, preferred(start, repeated(failed)), true);
+    const kind = timeoutKindOf(error);
+    if (kind === 'queued')
+      return scheduleBeforeLevel5(schedule, start, asRepeat(failed), isLastChance);
+    if (kind === 'failed' || isLastChance) throw error;
+    return scheduleBeforeLevel5(schedule, start, withBegunPriority(start, asRepeat(failed)), true);
   });
 }
-
-/** For a call that may have taken effect. Its start-overs are counted, because it may also be what stops the worker. */
-const preferred = (start: SagaStart, call: StepCall): StepCall => ({
-  ...call,
-  options: { ...call.options, ...aheadOfNewSagas(start) },
-});
 
 const isRetryable = (error: unknown): boolean =>
   error instanceof ActivityFailure &&
@@ -152,17 +184,17 @@ function overflowOf(error: unknown): Overflow | undefined {
   return isOverflow ? (failure.details?.[0] as Overflow | undefined) : undefined;
 }
 
-function endingOf(error: unknown): Ending {
+function failureKindOf(error: unknown): FailureKind {
   const failure = applicationFailureOf(error);
   if (failure?.type === SAGA_FAILURES.stepUnknown && failure.nonRetryable) return 'late';
   const lastType = failure?.type ?? earlierFailureOf(error)?.applicationFailureInfo?.type;
   if (lastType === SAGA_FAILURES.stepLimited) return 'limited';
-  const ending = timeoutEndingOf(error);
+  const kind = timeoutKindOf(error);
   // An overflow queue's own timeout applies to each attempt.
-  return ending === 'queued' && earlierFailureOf(error) ? 'retry-queued' : ending;
+  return kind === 'queued' && earlierFailureOf(error) ? 'retry-queued' : kind;
 }
 
-function timeoutEndingOf(error: unknown): Ending {
+function timeoutKindOf(error: unknown): FailureKind {
   if (!(error instanceof ActivityFailure && error.cause instanceof TimeoutFailure)) return 'failed';
   if (error.cause.timeoutType === 'SCHEDULE_TO_START') return 'queued';
   if (!earlierFailureOf(error)) return 'cut-off';
@@ -170,7 +202,7 @@ function timeoutEndingOf(error: unknown): Ending {
   return wasRunning ? 'failed' : 'retry-queued';
 }
 
-/** Of the last attempt before a timeout. The SDK does not decode it, so this is the raw failure. */
+/** Returns the failure of the last attempt before a timeout. It is raw, because the SDK does not decode it. */
 function earlierFailureOf(error: unknown): ActivityFailure['failure'] | null {
   const isTimeout = error instanceof ActivityFailure && error.cause instanceof TimeoutFailure;
   return isTimeout ? error.failure?.cause?.cause : undefined;

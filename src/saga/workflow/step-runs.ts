@@ -63,7 +63,7 @@ export function openStepRuns(
       plan.slice(0, reached).filter((name) => !withoutEffect.has(name) || compensatesAnother(name)),
   };
 
-  /** A step may have run in parallel with the rejected one that it names as `compensatedBy`. */
+  /** Whether a step that has begun names this one as `compensatedBy`. The two may have run in parallel. */
   function compensatesAnother(name: string): boolean {
     return progress
       .steps()
@@ -152,7 +152,7 @@ export function openStepRuns(
     return !isCancellation(error) && has(name, 'optional');
   }
 
-  /** A saga whose step failed before the option was declared keeps the path that its history has. */
+  /** Whether an option applies to this run. If the step failed before the option was declared, it does not. */
   function has(name: string, option: 'optional' | 'compensateRejected'): boolean {
     const { step } = partsOf(definition, name);
     return stepOf(definition, name)[option] === true && patched(`${option}:${step}`);

@@ -34,10 +34,10 @@ export function storeWrites(context: RunContext, start: SagaStart, progress: Pro
       write(`Abort: ${reason}`, (store) => store.abortSaga({ ...state(), reason })),
     finish: (reason: string) =>
       write(`Cancelled: ${reason}`, (store) => store.finishSaga({ ...state(), reason })),
-    /** Never local: an operator may act on the row, so the history must already have the stuck compensation. */
+    /** Stores that a call is stuck. It is never local, because the history must have that before an operator acts. */
     recordStuck: (summary: string) => durableStore(summary).recordStuckCompensation(state()),
     recordActions,
-    /** Never local: after a local activity, a replay may see a cancel or a signal earlier than the run did. */
+    /** Stores the steps. It is never local, because a replay could then see a cancel or a signal earlier than the run did. */
     recordProgress: (summary: string) =>
       CancellationScope.nonCancellable(() => durableStore(summary).recordSagaProgress(state())),
   };

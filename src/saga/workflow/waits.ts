@@ -21,9 +21,10 @@ import {
 import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
 import type { SagaCalls } from './calls.js';
 import { applicationFailureOf } from './failures.js';
+import { recordsWaitExpiry } from './flags.js';
 import type { Progress } from './progress.js';
 
-/** @param isRepeat whether the step has been called before in this run. */
+/** Calls a step. @param isRepeat whether the step has been called before in this run. */
 type Call = (isRepeat: boolean) => Promise<StepResult>;
 
 interface Waits {
@@ -45,10 +46,11 @@ interface Waits {
 /** Accepts the wake signal. It only leads to another call, so early, late, repeated and lost signals are harmless. */
 export function openWaits(
   definition: SagaDefinition,
-  { limits, stepExecution, isSwept, isLevel5, waitSecondsByStep }: SagaStart,
+  start: SagaStart,
   progress: Progress,
   calls: SagaCalls,
 ): Waits {
+  const { limits, stepExecution, isSwept, waitSecondsByStep } = start;
   let isWoken = false;
   setHandler(defineSignal(WAKE_SIGNAL), () => void (isWoken = true));
 
@@ -68,7 +70,7 @@ export function openWaits(
   ): Promise<StepResult> {
     if (!isPending(first.result)) return first;
     const waitingSince = progress.of(name).waitingSince ?? new Date().toISOString();
-    const expiry = isLevel5 && {
+    const expiry = recordsWaitExpiry(start) && {
       expiresAt: new Date(Date.parse(waitingSince) + deadlineMsOf(name)).toISOString(),
     };
     progress.update(name, { waitingSince, ...expiry }, { reported: first.result });
@@ -126,7 +128,7 @@ export function openWaits(
   }
 }
 
-/** A service that is down for longer than the step deadline does not end the wait. */
+/** Rethrows only a cancel or a final error. A service that is down or limited for a step deadline does not end the wait. */
 function ignoreOutage(error: unknown): undefined {
   const { nonRetryable, type } = applicationFailureOf(error) ?? {};
   const isFinal =

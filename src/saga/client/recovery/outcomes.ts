@@ -31,7 +31,7 @@ import { completedRun, lookUp } from '../temporal/runs.js';
 import type { CompletedRun } from '../temporal/runs.js';
 import type { HistoryFacts, HistorySync } from './sync-from-history.js';
 
-export interface Ending {
+export interface OutcomeToSave {
   readonly outcome: SagaOutcome;
   readonly record: RecordRef;
   /** Derived from the outcome if they are not known. */
@@ -69,17 +69,17 @@ export function createOutcomes<Input>(
   const isIdDerived = options.deriveId !== undefined;
   return { planOf, saveOutcome, saveResult, sagaOfRun, asStarted, restoreRows, readAfterReset };
 
-  async function saveOutcome(saga: SagaInstance<Input>, ending: Ending): Promise<Decision> {
-    const outcome = await withFirstResult(saga, ending.outcome);
+  async function saveOutcome(saga: SagaInstance<Input>, toSave: OutcomeToSave): Promise<Decision> {
+    const outcome = await withFirstResult(saga, toSave.outcome);
     if (isIdDerived) await store.rewriteInput(saga);
-    const steps = ending.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome);
+    const steps = toSave.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome);
     return store.saveOutcome(saga, {
-      ...ending,
+      ...toSave,
       outcome,
       onCommit:
         onCommit && ((tx) => onCommit(tx, saga, 'result' in outcome ? outcome.result : undefined)),
       steps,
-      ttlSeconds: ending.ttlSeconds ?? limits.recordTtlSeconds,
+      ttlSeconds: toSave.ttlSeconds ?? limits.recordTtlSeconds,
       response: responseOf(outcome, saga, steps),
       responseFor: (stored) => responseOf(outcome, saga, stored),
     });
@@ -114,15 +114,15 @@ export function createOutcomes<Input>(
     const { tenant, resourceId } = run.memo;
     const row = isIdDerived ? undefined : await store.read(tenant, resourceId);
     const saga = row ?? (await sagaOfRun(workflowId, run.runId));
-    const ending = { outcome, record: run.memo };
+    const toSave = { outcome, record: run.memo };
     const isCommit = outcome.status === 'confirmed' && !definition.isForwardOnly;
     // A committed saga's steps follow from its outcome alone, unless they have details or are optional.
     const hasDetails = Object.values(definition.steps).some(({ details }) => details?.length);
-    if (isCommit && !hasDetails && !hasOptionalSteps(definition)) return saveOutcome(saga, ending);
+    if (isCommit && !hasDetails && !hasOptionalSteps(definition)) return saveOutcome(saga, toSave);
     const report = await readHistories(saga);
     const derived = stepsOfEnded(saga, outcome, report);
     const steps = isCommit ? mergeSteps(derived, report.recalled) : derived;
-    return saveOutcome(saga, { ...ending, report, steps });
+    return saveOutcome(saga, { ...toSave, report, steps });
   }
 
   /** Derives the steps that the histories leave out. A legacy workflow's history lacks its local activities. */

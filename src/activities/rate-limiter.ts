@@ -16,8 +16,10 @@ const SPEEDUP = { factor: 1.04, perSecond: 0.03 };
 /** A limit has ended if no call has met it for this long. */
 const QUIET_MS = 20_000;
 
-export interface AdaptiveLine {
+export interface RateLimiter {
   /**
+   * Waits until a call may be sent.
+   *
    * @param priority the highest gets the next turn.
    * @returns false if the turn does not come within `patienceMs`.
    * @throws the signal's reason.
@@ -27,12 +29,12 @@ export interface AdaptiveLine {
     signal: AbortSignal,
     patienceMs?: number,
   ) => Promise<boolean>;
-  /** @param sentMs when the call that got a 429 was sent, by `performance.now`. */
+  /** Lowers the rate. @param sentMs when the call that got a 429 was sent, by `performance.now`. */
   readonly slowDown: (sentMs: number) => void;
   readonly speedUp: () => void;
 }
 
-export function createAdaptiveLine(): AdaptiveLine {
+export function createRateLimiter(): RateLimiter {
   const line = new PQueue({ concurrency: 1 });
   const waiting = new Set<{ readonly priority: number }>();
   let rate = Infinity;
@@ -79,7 +81,7 @@ export function createAdaptiveLine(): AdaptiveLine {
     return hasTurn;
   }
 
-  /** A turn holds up the line for one gap. */
+  /** Queues for a turn, which then holds up the next for one gap. @returns false if the signal aborts first. */
   function waitInLine(place: {
     readonly priority: number;
     readonly signal: AbortSignal;
