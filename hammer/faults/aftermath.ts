@@ -23,8 +23,6 @@ export interface EndedOrder {
   readonly isConfirmed: boolean;
 }
 
-export type Aftermath = ReturnType<typeof createAftermath>;
-
 export function createAftermath(account: Account, random: Random) {
   const failedLate = new Set<string>();
   let steps = 0;

@@ -29,4 +29,3 @@ export const REFUND_STATUSES = ['pending', 'succeeded', 'failed'] as const;
 export type RefundStatus = (typeof REFUND_STATUSES)[number];
 
 export const REFUND_ORIGINS = ['api', 'provider'] as const;
-export type RefundOrigin = (typeof REFUND_ORIGINS)[number];

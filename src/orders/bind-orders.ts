@@ -7,7 +7,6 @@ import { mintOrderId } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
-import { readCharge } from '../platform/downstream/charges.js';
 import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
 import { bindSaga } from '../saga/client/index.js';
@@ -15,7 +14,7 @@ import type { BoundSaga, WaitSweep } from '../saga/client/index.js';
 import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
 import { codeSpan } from '../util/code-span.js';
-import { keyOf, orderSaga } from '../workflows/order-saga.js';
+import { orderSaga } from '../workflows/order-saga.js';
 import { version1Workflows } from './legacy/input.js';
 import {
   attentionOrders,
@@ -24,6 +23,7 @@ import {
   ordersEnded,
   requestLabel,
 } from './metrics.js';
+import { readPayment } from './read-payment.js';
 import { declaredReasonOf, pendingResponse, responseOf } from './responses.js';
 import { ORDERS_TABLE } from './store/order-rows.js';
 import { ORDER_WORKFLOW_PREFIX } from './workflow-id.js';
@@ -137,8 +137,7 @@ function paymentCheck({ payment, payments }: Config): WaitSweep<Order> | undefin
   if (!payments.capabilities.includes('pending')) return undefined;
   return {
     isPending: async ({ tenant, id, step }) =>
-      step === 'payment' &&
-      (await readCharge({ ...payment, tenant }, keyOf(id, 'payment')))?.isPending === true,
+      step === 'payment' && (await readPayment(payment, { tenant, id }))?.isPending === true,
     ...(payments.capabilities.includes('changes') && BESIDE_FEED),
   };
 }

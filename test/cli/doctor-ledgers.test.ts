@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { ledgerChecks } from '../../src/cli/doctor/ledger-checks.js';
+import { readProvider } from '../../src/cli/doctor/payment-checks.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.js';
@@ -53,7 +54,10 @@ describe('doctor, on the ledgers,', () => {
       return response.end(JSON.stringify(kinds.map((kind) => ({ kind, key: 'k' }))));
     });
     const env = { DATABASE_URL: database.url, PAYMENT_URL: url, INVENTORY_URL: url };
-    const checks = await ledgerChecks(parseConfig(env)).finally(close);
+    const config = parseConfig(env);
+    const reading = readProvider(config.payment);
+    await Promise.allSettled([reading]);
+    const checks = await ledgerChecks(config, reading).finally(close);
     return checks.map(({ state, name, detail }) => `${state} ${name} ${detail}`).join('\n');
   }
 

@@ -1,12 +1,11 @@
 /** A copy of the checkout as a Compose project. It shares no name, port, network or setting with any other. */
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { appendFile, cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { freePort } from '../../src/platform/http/free-port.js';
-import { ROOT } from '../support/build.js';
+import { copyCheckout } from '../support/packages.js';
 import { execute, runProcess } from '../support/process.js';
 import type { Finished } from '../support/process.js';
 import { apiClient, probe } from '../support/wire.js';
@@ -97,11 +96,7 @@ export async function createProject() {
 /** The working tree as a clone under `umask 077` would have it, with another name for the app's image. */
 async function strictClone(image: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'order-saga-compose-'));
-  const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard', ':!test'];
-  const { stdout } = await execute('git', list, { cwd: ROOT });
-  for (const file of stdout.split('\0')) {
-    if (file !== '' && existsSync(join(ROOT, file))) await cp(join(ROOT, file), join(folder, file));
-  }
+  await copyCheckout(folder, ':!test');
   const path = join(folder, 'docker-compose.yml');
   const text = await readFile(path, 'utf8');
   await writeFile(

@@ -9,12 +9,11 @@ import {
   launchStack,
   living,
   pidsOf,
+  READY,
   removeFolders,
   stackEnvironment,
   stackOf,
 } from '../support/launched-stack.js';
-
-const READY = 'Ctrl-c drains and stops everything';
 
 /** "nobody": every system has it, and it owns nothing. */
 const PLAIN_USER = { uid: 65_534, gid: 65_534 };

@@ -8,6 +8,7 @@ import {
   launchStack,
   living,
   pidsOf,
+  READY,
   removeFolders,
   stackEnvironment,
   stackOf,
@@ -15,8 +16,6 @@ import {
 import { startServer } from '../support/local-server.js';
 import type { TestProcess } from '../support/process.js';
 import { until } from '../support/until.js';
-
-const READY = 'Ctrl-c drains and stops everything';
 
 // The tests share one stack and depend on their order, because a start takes seconds.
 describe('the embedded stack', function () {

@@ -39,8 +39,11 @@ describe('the repository is tidy:', () => {
       if (finished.has(file)) return;
       for (const target of namesIn(read(file), /(?:from |^import |import\()'(\.[^']*)\.js'/gm)) {
         const name = join(dirname(file), target);
-        const source = ['.tsx', '.js'].map((end) => name + end).find((one) => files.includes(one));
-        visit(source ?? `${name}.ts`, [...path, file]);
+        const source = ['.ts', '.tsx', '.js']
+          .map((end) => name + end)
+          .find((one) => files.includes(one));
+        // Generated code in a template names files of `dist`.
+        if (source !== undefined) visit(source, [...path, file]);
       }
       finished.add(file);
     };

@@ -11,6 +11,9 @@ import { startProcess } from './process.js';
 import type { TestProcess } from './process.js';
 import { temporalCli } from './temporal-cli.js';
 
+/** What the launcher prints last. */
+export const READY = 'Ctrl-c drains and stops everything';
+
 export interface LauncherOptions {
   readonly uid?: number;
   readonly gid?: number;

@@ -1,6 +1,6 @@
 /** Packs and installs a package as a user does, outside the checkout. */
 import { existsSync } from 'node:fs';
-import { chmod, cp, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -82,15 +82,27 @@ export async function packApp(destination: string): Promise<string> {
   return join(destination, output.trim().split('\n').at(-1) ?? '');
 }
 
-/** Commits the checkout's files, with uncommitted changes, to a new repository. @returns its `git+file://` URL. */
-export async function commitCheckout(repository: string): Promise<string> {
-  await mkdir(repository, { recursive: true });
-  const listed = await runIn(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard');
+/** Copies the checkout's files, with uncommitted changes. @param pathspecs as `git ls-files` takes them. */
+export async function copyCheckout(folder: string, ...pathspecs: string[]): Promise<void> {
+  const listed = await runIn(
+    ROOT,
+    'git',
+    'ls-files',
+    '-z',
+    '-co',
+    '--exclude-standard',
+    ...pathspecs,
+  );
   for (const file of listed.split('\0')) {
     // git also lists a deleted file until the deletion is staged.
     if (file === '' || !existsSync(join(ROOT, file))) continue;
-    await cp(join(ROOT, file), join(repository, file));
+    await cp(join(ROOT, file), join(folder, file));
   }
+}
+
+/** Commits such a copy to a new repository. @returns its `git+file://` URL. */
+export async function commitCheckout(repository: string): Promise<string> {
+  await copyCheckout(repository);
   const git = (...args: string[]): Promise<string> =>
     runIn(repository, 'git', '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args);
   await git('init', '--quiet');

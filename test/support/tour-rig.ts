@@ -1,18 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { Client, Connection } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { NativeConnection, Worker } from '@temporalio/worker';
 import type pg from 'pg';
 import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
 import { pending } from '../../src/saga/model/index.js';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { createDatabase } from './postgres.js';
-import { sharedTemporal } from './temporal.js';
+import { openLibraryServers } from './library-servers.js';
 import { staySaga, tourSaga } from './tour-workflows.js';
 import type { References, Tour, TourActivities } from './tour-workflows.js';
-import { tripBundle } from './trip-bundle.js';
 import { QUIET } from './trip-rig.js';
 import { until } from './until.js';
 
@@ -27,13 +21,7 @@ export type TourRig = Awaited<ReturnType<typeof startTourRig>>;
 export async function startTourRig(
   tableOf?: (pool: pg.Pool) => Promise<Partial<SagaOptions<Tour>>>,
 ) {
-  const taskQueue: string = randomUUID();
-  const database = await createDatabase('payment');
-  const { pool } = database;
-  await migrate(pool);
-  const connection = await Connection.connect(await sharedTemporal());
-  const native = await NativeConnection.connect(await sharedTemporal());
-  const client = new Client({ connection });
+  const { taskQueue, pool, client, startWorker } = await openLibraryServers();
   const own = await tableOf?.(pool);
   const bind = (options: Partial<SagaOptions<Tour, References>> = {}) =>
     bindSaga(tourSaga, { client, pool, taskQueue, isUpgraded: () => true, ...own, ...options });
@@ -61,14 +49,7 @@ export async function startTourRig(
     check: () => Promise.resolve(pending()),
     mail: ({ key }) => serve(key).then(() => undefined),
   };
-  const worker = await Worker.create({
-    connection: native,
-    taskQueue,
-    activities,
-    workflowBundle: await tripBundle(),
-    plugins: [sagaPlugin({ sagas: [tours, stays], schedules: false })],
-  });
-  const running = worker.run();
+  const stop = await startWorker([tours, stays], activities);
 
   async function start(
     script: Script = {},
@@ -109,12 +90,7 @@ export async function startTourRig(
     bind,
     start,
     reconcile: () => reconcileOnce([tours], QUIET),
-    stop: async () => {
-      worker.shutdown();
-      await running;
-      await Promise.all([connection.close(), native.close()]);
-      await database.drop();
-    },
+    stop,
   };
 }
 

@@ -1,15 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { Client, Connection } from '@temporalio/client';
+import { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { NativeConnection, Worker } from '@temporalio/worker';
 import { bindSaga, digestOf, reconcileOnce, TemporalTimeout } from '../../src/saga/client/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
 import type { StepRecord } from '../../src/saga/common/index.js';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { createDatabase } from './postgres.js';
-import { sharedTemporal } from './temporal.js';
-import { tripBundle } from './trip-bundle.js';
+import { openLibraryServers } from './library-servers.js';
 import { tripSaga } from './trip-workflows.js';
 import type { Trip, TripActivities } from './trip-workflows.js';
 import { until } from './until.js';
@@ -36,13 +31,7 @@ export type TripRig = Awaited<ReturnType<typeof startTripRig>>;
 
 /** The library on its own tables, with a worker whose hotel is always full. The reconciler runs only when asked. */
 export async function startTripRig() {
-  const taskQueue: string = randomUUID();
-  const database = await createDatabase('payment');
-  const { pool } = database;
-  await migrate(pool);
-  const connection = await Connection.connect(await sharedTemporal());
-  const native = await NativeConnection.connect(await sharedTemporal());
-  const client = new Client({ connection });
+  const { taskQueue, pool, client, startWorker } = await openLibraryServers();
   const services = new Map<string, { unbook: Unbook; calls: string[]; input: Omit<Trip, 'id'> }>();
   const bind = (options: Partial<SagaOptions<Trip>> = {}) =>
     bindSaga(tripSaga, { client, pool, taskQueue, isUpgraded: () => true, ...options });
@@ -61,14 +50,7 @@ export async function startTripRig() {
       return unbook(calls.filter((one) => one === what).length, what);
     },
   };
-  const worker = await Worker.create({
-    connection: native,
-    taskQueue,
-    workflowBundle: await tripBundle(),
-    activities,
-    plugins: [sagaPlugin({ sagas: [trips], schedules: false })],
-  });
-  const running = worker.run();
+  const stop = await startWorker([trips], activities);
 
   async function start(unbook: Unbook, input: Omit<Trip, 'id'> = {}) {
     const key = randomUUID();
@@ -126,7 +108,7 @@ export async function startTripRig() {
   }
 
   const withoutTemporal = (isUpgraded: boolean) => {
-    const down = Object.create(connection) as Client['connection'];
+    const down = Object.create(client.connection) as Client['connection'];
     down.withDeadline = () => Promise.reject(new TemporalTimeout(0));
     return bind({ client: new Client({ connection: down }), isUpgraded: () => isUpgraded });
   };
@@ -150,12 +132,7 @@ export async function startTripRig() {
     stuckAndHolding,
     withoutTemporal,
     reconcile: () => reconcileOnce([trips], QUIET),
-    stop: async () => {
-      worker.shutdown();
-      await running;
-      await Promise.all([connection.close(), native.close()]);
-      await database.drop();
-    },
+    stop,
   };
 }
 

@@ -11,8 +11,6 @@ const SUMS = ['charged', 'refunded', 'disputed', 'net'] as const;
 /** A sum of many amounts can exceed what a number holds exactly. */
 type Total = Record<(typeof SUMS)[number], bigint> & { orders: number };
 
-export type Report = ReturnType<typeof createReport>;
-
 /** Prints each difference at once, also within the JSON value, and keeps only counts and totals. */
 export function createReport({ json, out, paint }: Terminal, scope: PeriodFilter) {
   const counts = {

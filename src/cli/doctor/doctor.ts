@@ -15,7 +15,7 @@ import { fail, warn } from './check.js';
 import type { Check } from './check.js';
 import { inventoryCheck } from './inventory-checks.js';
 import { ledgerChecks } from './ledger-checks.js';
-import { paymentChecks } from './payment-checks.js';
+import { paymentChecks, readProvider } from './payment-checks.js';
 import { postgresChecks } from './postgres-checks.js';
 import { shopStepChecks } from './shop-step-checks.js';
 import { temporalChecks } from './temporal-checks.js';
@@ -40,11 +40,12 @@ export async function doctor(
   );
   const { client, namespace, close } = connectTemporal(temporalConfig(env));
   try {
+    const provider = readProvider(config.payment);
     const checks = await Promise.all([
       ...httpChecks(deployment),
-      paymentChecks(deployment),
+      paymentChecks(deployment, provider),
       inventoryCheck(config),
-      ledgerChecks(config),
+      ledgerChecks(config, provider),
       ...postgresChecks(config),
       ...attentionChecks(config),
       shopStepChecks(config),

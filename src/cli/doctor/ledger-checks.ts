@@ -4,30 +4,25 @@ import { createOrderLists } from '../../orders/store/order-lists.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { limitsOf } from '../../platform/config.js';
 import type { Config, Service } from '../../platform/config.js';
+import type { Body } from '../../platform/downstream/response.js';
 import { readLedger } from '../explain/evidence.js';
+import type { BundledStep } from '../explain/evidence.js';
+import { KINDS } from '../explain/ledger-contradictions.js';
 import { fail, ok, warn } from './check.js';
 import type { Check } from './check.js';
 import { readOrders } from './orders-database.js';
-import { readProvider } from './payment-checks.js';
 
 /** More than one, because orders may have come in since the restore. */
 const NEWEST_ORDERS = 10;
 
-const LEDGERS = {
-  payment: { kind: 'charge', entry: 'charge', result: fail, risk: 'their refunds would fail' },
-  inventory: {
-    kind: 'reserve',
-    entry: 'reservation',
-    result: warn,
-    risk: 'the stock may be wrong',
-  },
-} as const;
-
 /** There is no line without a confirmed order, or for a store that cannot be read, which other checks report. */
-export async function ledgerChecks(config: Config): Promise<readonly Check[]> {
+export async function ledgerChecks(
+  config: Config,
+  provider: Promise<Body | undefined>,
+): Promise<readonly Check[]> {
   const orders = await newestConfirmed(config).catch(() => []);
   const checks = await Promise.allSettled([
-    paidAt(config.payment, orders).then((paid) => ledgerCheck('payment', config.payment, paid)),
+    paidAt(provider, orders).then((paid) => ledgerCheck('payment', config.payment, paid)),
     ledgerCheck('inventory', config.inventory, orders),
   ]);
   return checks.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
@@ -42,27 +37,34 @@ function newestConfirmed(config: Config): Promise<readonly OrderRow[]> {
 }
 
 /** A provider gives each payment an ID. So an order without one is from before the switch to it, such as a demo order. */
-async function paidAt(payment: Service, orders: readonly OrderRow[]): Promise<readonly OrderRow[]> {
+async function paidAt(
+  provider: Promise<Body | undefined>,
+  orders: readonly OrderRow[],
+): Promise<readonly OrderRow[]> {
   const isWithId = ({ steps }: OrderRow): boolean => detailsOf(steps ?? []).paymentId !== undefined;
   if (orders.every(isWithId)) return orders;
-  return (await readProvider(payment)) === undefined ? orders : orders.filter(isWithId);
+  return (await provider) === undefined ? orders : orders.filter(isWithId);
 }
 
 /** @throws Error if the service returns no ledger. */
 async function ledgerCheck(
-  which: keyof typeof LEDGERS,
+  which: BundledStep,
   service: Service,
   orders: readonly OrderRow[],
 ): Promise<readonly Check[]> {
   if (orders.length === 0) return [];
   const name = `${which} ledger`;
-  const { kind, entry, result, risk } = LEDGERS[which];
+  const kind = KINDS[which].forward;
   const ledgers = await Promise.all(
     orders.map(({ id, tenant }) => readLedger({ ...service, tenant }, id)),
   );
   const unknown = orders.filter((_, index) => !ledgers[index]?.some((one) => one.kind === kind));
   const [newest] = unknown;
   if (newest === undefined) return [{ name, ...ok('has the newest confirmed orders') }];
+  const [result, entry, risk] =
+    which === 'payment'
+      ? [fail, 'charge', 'their refunds would fail']
+      : [warn, 'reservation', 'the stock may be wrong'];
   const found = result(
     `has no ${entry} for ${unknown.length} of the ${orders.length} newest confirmed orders, such as ${newest.id}, so ${risk}`,
     `After a restore, restore its database too, from a backup that is no older than the orders. "audit" lists all such orders. If you have changed ${which.toUpperCase()}_URL on purpose, this clears after ${NEWEST_ORDERS} new orders.`,

@@ -12,9 +12,11 @@ import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
 
 /** The payment settings, and the provider if the settings or the payment service name one. */
-export async function paymentChecks({ config, api }: Deployment): Promise<readonly Check[]> {
+export async function paymentChecks(
+  { config, api }: Deployment,
+  reading: Promise<Body | undefined> = readProvider(config.payment),
+): Promise<readonly Check[]> {
   const { payment, payments } = config;
-  const reading = readProvider(payment);
   // The check "payment" reports a service that is down.
   const isDemoLedger = isDemo(payment).catch(() => false);
   const reported = (await reading.catch(() => undefined))?.['provider'];

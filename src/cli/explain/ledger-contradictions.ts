@@ -6,7 +6,8 @@ import { entriesOf } from './evidence.js';
 import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';
 import { hasRestockByHand, refundKeysOf } from './refund-contradictions.js';
 
-const KINDS = {
+/** The kinds of entry in each ledger. */
+export const KINDS = {
   payment: { forward: 'charge', compensation: 'refund' },
   inventory: { forward: 'reserve', compensation: 'release' },
 } as const satisfies Record<BundledStep, object>;

@@ -3,10 +3,9 @@ import type { FastifyBaseLogger } from 'fastify';
 import { paymentStepOf } from '../../domain/money-facts.js';
 import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
 import type { Service } from '../../platform/config.js';
-import { readCharge } from '../../platform/downstream/charges.js';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.js';
-import { keyOf } from '../../workflows/order-saga.js';
 import type { Orders } from '../bind-orders.js';
+import { readPayment } from '../read-payment.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { MirrorState } from '../store/payments.js';
 import type { PaymentMirror } from './payment-mirror.js';
@@ -66,11 +65,7 @@ export function createCommitCheck(
 
   async function read(stored: MirrorState): Promise<OrderRow> {
     const { order } = stored;
-    const charge = await readCharge(
-      { ...payment, tenant: order.tenant },
-      keyOf(order.id, 'payment'),
-    );
-    const view = charge?.view();
+    const view = (await readPayment(payment, order))?.view();
     // A stored view would be read again after the commit.
     if (view === undefined || (order.payment === null && isUntouched(view))) return order;
     return mirror.add(stored, view);
@@ -89,16 +84,19 @@ const earliestPayment = (commit: Commit): string | undefined =>
  */
 function timesOfPayment(commit: Commit, { stepNotes }: OrderRow): readonly (string | undefined)[] {
   const { attempts, waitingSince, startedAt = '', endedAt = '' } = paymentStepOf(commit) ?? {};
-  const { stepExecution, limits, isLevel5 } = commit.start;
-  // Before level 5, attempts count from 1 again if the deadline starts over.
+  const { stepExecution, limits } = commit.start;
   const areAllCounted =
-    isLevel5 === true || Date.parse(endedAt) - Date.parse(startedAt) < limits.stepDeadlineMs;
+    countsAllAttempts(commit) ||
+    Date.parse(endedAt) - Date.parse(startedAt) < limits.stepDeadlineMs;
   const isOneCall =
     attempts === 1 && areAllCounted && waitingSince === undefined && stepExecution !== 'local';
   return isOneCall
     ? [endedAt, stepNotes?.['payment']?.endedAt ?? endedAt]
     : [earliestPayment(commit)];
 }
+
+/** Whether a step's attempts count on if its deadline starts over. Otherwise they count from 1 again. */
+const countsAllAttempts = ({ start }: Commit): boolean => start.isLevel5 === true;
 
 /** The steps' own times make up for a worker whose clock is behind. */
 function isRecent({ steps, isFirstRun }: Commit, times: readonly (string | undefined)[]): boolean {

@@ -4,12 +4,12 @@ import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { NextAction } from '../../domain/payment.js';
 import { followsOwnCall, termsOf } from '../../domain/resolve-terms.js';
 import type { Service } from '../../platform/config.js';
-import { readCharge, ReadFailed } from '../../platform/downstream/charges.js';
+import { ReadFailed } from '../../platform/downstream/charges.js';
 import { isSettled } from '../../saga/model/index.js';
 import type { SagaRef } from '../../saga/model/index.js';
-import { keyOf } from '../../workflows/order-saga.js';
 import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
+import { readPayment } from '../read-payment.js';
 import { waitingStepOf } from '../steps.js';
 import type { OrderRow } from '../store/order-rows.js';
 import { toOwnRefund } from '../store/refund-rows.js';
@@ -40,8 +40,6 @@ export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 /** Tracks a payment between and after the workflow's calls. Its state always comes from the payment service. */
 export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   const { payment, orders, refunds, refundStore, mirror, hasChanges, logger } = dependencies;
-  const chargeOf = ({ tenant, id }: Pick<SagaRef, 'tenant' | 'id'>) =>
-    readCharge({ ...payment, tenant }, keyOf(id, 'payment'));
 
   return {
     /**
@@ -53,7 +51,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     async actionOf(
       order: Pick<SagaRef, 'tenant' | 'id'>,
     ): Promise<{ nextAction: NextAction | null } | undefined> {
-      const charge = await chargeOf(order).catch((err: unknown) => {
+      const charge = await readPayment(payment, order).catch((err: unknown) => {
         logger.warn({ err, orderId: order.id }, 'could not read a pending payment');
       });
       if (charge?.isPending !== false) return { nextAction: charge?.nextAction ?? null };
@@ -115,7 +113,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   async function read(order: OrderRow) {
     const before = hasChanges ? await mirror.store.read(order.id) : undefined;
     // The read also lets the service raise an alert about money on a cancelled order.
-    const charge = await chargeOf(order).catch(async (err: unknown) => {
+    const charge = await readPayment(payment, order).catch(async (err: unknown) => {
       const capture = partialCaptureOf(err);
       if (capture !== undefined) await mirror.store.savePartialCapture(order.id, capture);
       throw err;

@@ -23,8 +23,6 @@ export interface RecordEvidence {
   readonly isExpired: boolean;
 }
 
-export type OrderEvidence = ReturnType<typeof createOrderEvidence>;
-
 /** Read-only queries about one order or one key. Each method is one statement. */
 export function createOrderEvidence(pool: pg.Pool, limits: Limits) {
   return {

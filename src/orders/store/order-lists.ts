@@ -39,8 +39,6 @@ export interface OrderPage {
   readonly next: ListPosition | undefined;
 }
 
-export type OrderLists = ReturnType<typeof createOrderLists>;
-
 /** Reads lists of orders, newest first. */
 export function createOrderLists(pool: pg.Pool, limits: Limits) {
   const sql = statementsFor(limits);

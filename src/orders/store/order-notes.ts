@@ -4,8 +4,6 @@ import type { Actor } from './refund-rows.js';
 
 type Ref = Pick<SagaRef, 'tenant' | 'id'>;
 
-export type OrderNotes = ReturnType<typeof createOrderNotes>;
-
 /** Writes notes for support staff. No workflow depends on them. */
 export function createOrderNotes(pool: pg.Pool) {
   return {

@@ -1,11 +1,17 @@
 import assert from 'node:assert/strict';
 import { startServer } from '../../support/local-server.js';
-import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import { alertCount, backUp, definite, newOrder, startStripeService, TOKEN } from './service.js';
+import {
+  alertCount,
+  backUp,
+  definite,
+  newOrder,
+  startOnFakeStripe,
+  startStripeService,
+  TOKEN,
+} from './service.js';
 import type { StripeService } from './service.js';
 
 const NEEDS_ACTION = { paymentMethod: 'pm_card_authenticationRequired' };
@@ -17,6 +23,7 @@ describe('the payment service in Stripe mode', () => {
   let database: TestDatabase;
   let stripe: FakeStripe;
   let service: StripeService;
+  let stop: () => Promise<void>;
   let order: string;
   let firstRequest: number;
 
@@ -33,8 +40,7 @@ describe('the payment service in Stripe mode', () => {
   const summaryOf = async (call: Promise<{ summary: string }>) => (await call).summary;
 
   before(async () => {
-    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
-    service = await startStripeService(database.pool, stripe);
+    ({ database, stripe, service, stop } = await startOnFakeStripe());
     await service.charge(newOrder());
   });
   beforeEach(() => {
@@ -42,10 +48,7 @@ describe('the payment service in Stripe mode', () => {
     order = newOrder();
     firstRequest = stripe.requests.length;
   });
-  after(async () => {
-    await service.app.close();
-    await Promise.all([stripe.close(), database.drop()]);
-  });
+  after(() => stop());
 
   describe('a charge', () => {
     it('takes two calls, and names the order at Stripe and the payment in its response', async () => {

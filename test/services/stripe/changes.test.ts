@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { readChanges } from '../../../src/services/payment/adapter/change-rows.js';
 import type {
@@ -10,13 +9,14 @@ import type {
 } from '../../../src/services/payment/payments.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
-import { backUp, newOrder, startStripeService } from './service.js';
+import { backUp, newOrder, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('the capability "changes" in Stripe mode', () => {
   let database: TestDatabase;
   let stripe: FakeStripe;
   let service: StripeService;
+  let stop: () => Promise<void>;
   let order: string;
   let cursor: string;
 
@@ -44,8 +44,7 @@ describe('the capability "changes" in Stripe mode', () => {
   }
 
   before(async () => {
-    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
-    service = await startStripeService(database.pool, stripe);
+    ({ database, stripe, service, stop } = await startOnFakeStripe());
     cursor = String((await service.send('/changes')).body['cursor']);
   });
   beforeEach(async () => {
@@ -55,10 +54,7 @@ describe('the capability "changes" in Stripe mode', () => {
     await changed();
     order = newOrder();
   });
-  after(async () => {
-    await service.app.close();
-    await Promise.all([stripe.close(), database.drop()]);
-  });
+  after(() => stop());
 
   describe('a charge', () => {
     it('lists every refund with its origin, under a growing version', async () => {

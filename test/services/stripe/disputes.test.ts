@@ -1,28 +1,21 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { DisputeStatus } from '../../../hammer/fake-stripe/disputes.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { newOrder, startStripeService } from './service.js';
+import { newOrder, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('the disputes of a payment of 1000', () => {
-  let database: TestDatabase;
   let stripe: FakeStripe;
   let service: StripeService;
+  let stop: () => Promise<void>;
   let order: string;
 
   beforeEach(async () => {
-    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
-    service = await startStripeService(database.pool, stripe);
+    ({ stripe, service, stop } = await startOnFakeStripe());
     order = newOrder();
     await service.charge(order);
   });
-  afterEach(async () => {
-    await service.app.close();
-    await Promise.all([stripe.close(), database.drop()]);
-  });
+  afterEach(() => stop());
 
   const dispute = (status: DisputeStatus, amount: number, caseType = 'chargeback') =>
     stripe.account.dispute(stripe.intentOf(order).id, status, {

@@ -1,31 +1,24 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { findDeployment } from '../../../src/cli/deployment.js';
 import { paymentChecks } from '../../../src/cli/doctor/payment-checks.js';
 import { USES } from '../../../src/cli/used-settings.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { newOrder, startStripeService, TOKEN } from './service.js';
+import { newOrder, startOnFakeStripe, TOKEN } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('doctor, after Stripe has rejected a payment', () => {
-  let database: TestDatabase;
   let stripe: FakeStripe;
   let service: StripeService;
+  let stop: () => Promise<void>;
   let url: string;
   let order: string;
 
   beforeEach(async () => {
-    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
-    service = await startStripeService(database.pool, stripe);
+    ({ stripe, service, stop } = await startOnFakeStripe());
     url = await service.app.listen({ host: '127.0.0.1', port: 0 });
     order = newOrder();
   });
-  afterEach(async () => {
-    await service.app.close();
-    await Promise.all([stripe.close(), database.drop()]);
-  });
+  afterEach(() => stop());
 
   async function findings(): Promise<string> {
     const env = { PAYMENT_URL: url, ORDER_SAGA_URL: url, PAYMENT_TOKEN: TOKEN };

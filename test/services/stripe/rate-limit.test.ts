@@ -1,25 +1,21 @@
 import assert from 'node:assert/strict';
 import { ApiError } from '../../../hammer/fake-stripe/account.js';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
-import { newOrder, startStripeService, TOKEN } from './service.js';
+import { newOrder, startOnFakeStripe, TOKEN } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('the payment service at Stripe’s rate limit', () => {
-  let database: TestDatabase;
   let stripe: FakeStripe;
   let service: StripeService;
+  let stop: () => Promise<void>;
   let order: string;
   let firstRequest: number;
 
   const operations = () => stripe.requests.slice(firstRequest).map(({ operation }) => operation);
 
   before(async () => {
-    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
-    service = await startStripeService(database.pool, stripe);
+    ({ stripe, service, stop } = await startOnFakeStripe());
     await service.charge(newOrder());
   });
   beforeEach(() => {
@@ -27,10 +23,7 @@ describe('the payment service at Stripe’s rate limit', () => {
     order = newOrder();
     firstRequest = stripe.requests.length;
   });
-  after(async () => {
-    await service.app.close();
-    await Promise.all([stripe.close(), database.drop()]);
-  });
+  after(() => stop());
 
   it('returns 429 with Retry-After at once for a new charge', async () => {
     stripe.fail('create', 'rate-limit');

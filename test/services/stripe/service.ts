@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { Value } from 'typebox/value';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { TotalsPageSchema } from '../../../src/domain/payment-contract.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { createLogger } from '../../../src/platform/logger.js';
@@ -10,6 +11,7 @@ import { metricsText } from '../../../src/platform/metrics/registry.js';
 import { buildAdapterApp } from '../../../src/services/payment/adapter/app.js';
 import type { TotalsPage } from '../../../src/services/payment/payments.js';
 import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
+import { createDatabase } from '../../support/postgres.js';
 
 export const TOKEN = 'payment-token';
 
@@ -85,6 +87,17 @@ export async function startStripeService(
       return entries.map(({ kind, amount }) => `${kind} ${amount}`);
     },
   };
+}
+
+/** Starts the service on a database and a fake Stripe of its own. */
+export async function startOnFakeStripe() {
+  const [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+  const service = await startStripeService(database.pool, stripe);
+  const stop = async (): Promise<void> => {
+    await service.app.close();
+    await Promise.all([stripe.close(), database.drop()]);
+  };
+  return { database, stripe, service, stop };
 }
 
 /** Repeats a call as a worker does, while its outcome is unknown. */

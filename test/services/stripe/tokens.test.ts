@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { FAULTS } from '../../../hammer/fake-stripe/faults.js';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
-import { backUp, definite, newOrder, startStripeService } from './service.js';
+import { backUp, definite, newOrder, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';
 
 const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
@@ -14,6 +12,7 @@ describe('a charge with a ConfirmationToken', () => {
   let database: TestDatabase;
   let stripe: FakeStripe;
   let service: StripeService;
+  let stop: () => Promise<void>;
   let order: string;
   const token = (method = 'pm_card_visa', isManual = false) => ({
     paymentMethod: stripe.account.createToken(method, { isManual }),
@@ -25,18 +24,14 @@ describe('a charge with a ConfirmationToken', () => {
   };
 
   before(async () => {
-    [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
-    service = await startStripeService(database.pool, stripe);
+    ({ database, stripe, service, stop } = await startOnFakeStripe());
     await service.charge(newOrder());
   });
   beforeEach(() => {
     stripe.heal();
     order = newOrder();
   });
-  after(async () => {
-    await service.app.close();
-    await Promise.all([stripe.close(), database.drop()]);
-  });
+  after(() => stop());
 
   it('sends the description with the create, and the token with the confirm', async () => {
     const fields = { ...token(), description: '2 × Bücher', returnUrl: 'https://shop.example/' };
