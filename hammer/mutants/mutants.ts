@@ -1,4 +1,5 @@
 import { ADAPTER_MUTANTS } from './adapter-mutants.js';
+import { DECISION_MUTANTS } from './decision-mutants.js';
 import { HAMMER_MUTANTS } from './hammer-mutants.js';
 import type { Mutant } from './mutant.js';
 import { OPERATOR_MUTANTS } from './operator-mutants.js';
@@ -11,5 +12,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...REFUND_MUTANTS,
   ...OPERATOR_MUTANTS,
   ...RECORD_MUTANTS,
+  ...DECISION_MUTANTS,
   ...ADAPTER_MUTANTS,
 ];

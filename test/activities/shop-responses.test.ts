@@ -22,13 +22,21 @@ describe('what a shop’s own service returns:', () => {
   });
   after(() => server.close());
 
-  /** @returns `done`, or the error's message. */
-  async function call(kind: 'check' | 'step' | 'compensation', path = '/own'): Promise<string> {
+  /** @returns `done`, or the message of an error that is retried. @throws any other. */
+  async function call(
+    kind: 'check' | 'step' | 'compensation',
+    path = '/own',
+    hasWaited = false,
+  ): Promise<string> {
     const entry = `own=${server.url}${path}`;
     const { shopServices } = parseConfig({ ORDER_CHECKS: entry, ORDER_STEPS: entry });
     const order = { input: anOrder(), userId: 'ada', reference: null, metadata: {}, steps: [] };
     const activities = shopStepActivities(shopServices, () => Promise.resolve(order));
-    const attempt = { signal: new AbortController().signal, retryDelayMs: () => undefined };
+    const attempt = {
+      signal: new AbortController().signal,
+      retryDelayMs: () => undefined,
+      hasWaited,
+    };
     const run = {
       check: () => activities.runCheck(CALL, attempt),
       step: () => activities.runCustomStep(CALL, attempt),
@@ -37,7 +45,7 @@ describe('what a shop’s own service returns:', () => {
     return new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') }).run(run).then(
       () => 'done',
       (error: unknown) => {
-        assert.ok(error instanceof ApplicationFailure && !error.nonRetryable);
+        if (!(error instanceof ApplicationFailure) || error.nonRetryable) throw error;
         return error.message;
       },
     );
@@ -82,6 +90,8 @@ describe('what a shop’s own service returns:', () => {
 
   for (const [kind, status, fields, expected] of [
     ['check', 200, {}, /^done$/],
+    ['check', 200, { stepKey: 'ORD-2:own' }, /"stepKey" is not the Idempotency-Key/],
+    ['step', 201, { stepKey: 'ORD-2:own' }, /"stepKey" is not the Idempotency-Key/],
     ['check', 200, { status: 'passed' }, /^done$/],
     ['check', 200, { outcome: 'Accepted', status: true }, /^done$/],
     ['check', 200, { error: null, success: true }, /^done$/],
@@ -134,6 +144,13 @@ describe('what a shop’s own service returns:', () => {
       }
     });
   }
+
+  it('a 404 ends a step at its first call, but not once it waits', async () => {
+    respondWith(404, { type: '/problems/not-found' });
+
+    await assert.rejects(call('step'), { type: 'StepRejected', nonRetryable: true });
+    assert.match(await call('step', '/own', true), /returned 404 not-found/);
+  });
 
   for (const status of [301, 302]) {
     it(`a ${status} that adds a slash is followed, with the key and the body`, async () => {

@@ -158,73 +158,76 @@ describe('a backlog of sagas', () => {
     assert.ok(place < 10, `${place} sagas came first`);
   });
 
-  describe('a step’s deadline', () => {
-    const short = () => ({
-      limits: { ...rig.trips.options.limits, stepTimeoutMs: 1_500, stepDeadlineMs: 3_000 },
-    });
+  for (const isLevel5 of [true, false]) {
+    describe(`a step’s deadline, ${isLevel5 ? 'from' : 'before'} level 5,`, () => {
+      const level = { isLevel5: () => Promise.resolve(isLevel5) };
+      const short = () => ({
+        ...level,
+        limits: { ...rig.trips.options.limits, stepTimeoutMs: 1_500, stepDeadlineMs: 3_000 },
+      });
 
-    it('starts over as often as it passes in the task queue', async () => {
-      const { submit, work } = openQueue(short());
-      const trip = await submit();
-
-      await work(() => until(async () => (await trip.timeouts()) >= 2), NO_CALLS);
-
-      assert.equal(await work(trip.status), 'confirmed');
-    });
-
-    it('ends a saga that is not prioritized', async () => {
-      const { submit, work } = openQueue({ ...short(), prioritize: false });
-      const trip = await submit();
-
-      await work(() => until(async () => (await trip.timeouts()) >= 1), NO_CALLS);
-
-      assert.equal(await work(trip.status), 'cancelled');
-    });
-
-    for (const [lost, expected] of [
-      [1, 'confirmed'],
-      [2, 'cancelled'],
-    ] as const) {
-      it(`leaves a saga ${expected} if it cuts ${lost} of a step’s attempts short`, async () => {
-        const { submit, work, loseAttempt } = openQueue(short());
+      it('starts over as often as it passes in the task queue', async () => {
+        const { submit, work } = openQueue(short());
         const trip = await submit();
 
-        await work(async () => {
-          for (let count = 0; count < lost; count += 1) await loseAttempt();
-        }, NO_CALLS);
+        await work(() => until(async () => (await trip.timeouts()) >= 2), NO_CALLS);
 
-        assert.equal(await work(trip.status), expected);
+        assert.equal(await work(trip.status), 'confirmed');
       });
-    }
 
-    for (const [retry, expected] of [
-      ['waits for a worker', 'confirmed'],
-      ['hangs', 'cancelled'],
-    ] as const) {
-      it(`leaves a saga ${expected} if it passes while a retry ${retry}`, async () => {
-        const limits = { ...rig.trips.options.limits, stepTimeoutMs: 4_500, stepDeadlineMs: 6_000 };
-        const { submit, work, loseAttempt } = openQueue({ limits });
+      it('ends a saga that is not prioritized', async () => {
+        const { submit, work } = openQueue({ ...short(), prioritize: false });
         const trip = await submit();
 
-        await work(async () => {
-          const { taskToken } = await loseAttempt();
-          await rig.client.activity.fail(taskToken, new Error('down'));
-          if (retry === 'hangs') await loseAttempt();
-          await until(async () => (await trip.timeouts()) >= 1);
-        }, NO_CALLS);
+        await work(() => until(async () => (await trip.timeouts()) >= 1), NO_CALLS);
 
-        assert.equal(await work(trip.status), expected);
+        assert.equal(await work(trip.status), 'cancelled');
       });
-    }
 
-    for (const [isLevel5, expected] of [
-      [true, 'confirmed'],
-      [false, 'cancelled'],
-    ] as const) {
-      it(`leaves a saga ${expected} if a late first attempt fails, ${isLevel5 ? 'from' : 'before'} level 5`, async () => {
+      for (const [lost, expected] of [
+        [1, 'confirmed'],
+        [2, 'cancelled'],
+      ] as const) {
+        it(`leaves a saga ${expected} if it cuts ${lost} of a step’s attempts short`, async () => {
+          const { submit, work, loseAttempt } = openQueue(short());
+          const trip = await submit();
+
+          await work(async () => {
+            for (let count = 0; count < lost; count += 1) await loseAttempt();
+          }, NO_CALLS);
+
+          assert.equal(await work(trip.status), expected);
+        });
+      }
+
+      for (const [retry, expected] of [
+        ['waits for a worker', 'confirmed'],
+        ['hangs', 'cancelled'],
+      ] as const) {
+        it(`leaves a saga ${expected} if it passes while a retry ${retry}`, async () => {
+          const limits = {
+            ...rig.trips.options.limits,
+            stepTimeoutMs: 4_500,
+            stepDeadlineMs: 6_000,
+          };
+          const { submit, work, loseAttempt } = openQueue({ ...level, limits });
+          const trip = await submit();
+
+          await work(async () => {
+            const { taskToken } = await loseAttempt();
+            await rig.client.activity.fail(taskToken, new Error('down'));
+            if (retry === 'hangs') await loseAttempt();
+            await until(async () => (await trip.timeouts()) >= 1);
+          }, NO_CALLS);
+
+          assert.equal(await work(trip.status), expected);
+        });
+      }
+
+      const afterLateStart = isLevel5 ? 'confirmed' : 'cancelled';
+      it(`leaves a saga ${afterLateStart} if a late first attempt fails`, async () => {
         const limits = { ...rig.trips.options.limits, stepDeadlineMs: 20_000 };
-        const options = { limits, isLevel5: () => Promise.resolve(isLevel5) };
-        const { submit, work, calls } = openQueue(options, () => {
+        const { submit, work, calls } = openQueue({ ...level, limits }, () => {
           if (calls.length > 1) return;
           // As at the end of a deadline, no retry fits.
           const nextRetryDelay = isLevel5 ? 1 : limits.stepDeadlineMs;
@@ -244,20 +247,20 @@ describe('a backlog of sagas', () => {
           NO_CALLS,
         );
 
-        assert.equal(await work(trip.status), expected);
+        assert.equal(await work(trip.status), afterLateStart);
         const ids = (await scheduled()).map(
           (event) => event.activityTaskScheduledEventAttributes!.activityId,
         );
         assert.equal(ids[0] === ids[1], isLevel5);
       });
-    }
 
-    it('still ends a saga whose service keeps failing', async () => {
-      const { submit, work } = openQueue(short(), () => assert.fail('down'));
+      it('still ends a saga whose service keeps failing', async () => {
+        const { submit, work } = openQueue(short(), () => assert.fail('down'));
 
-      assert.equal(await work((await submit()).status), 'cancelled');
+        assert.equal(await work((await submit()).status), 'cancelled');
+      });
     });
-  });
+  }
 
   describe('the reconciler', () => {
     it('checks only the sagas of a backlog that need it', async () => {

@@ -1,14 +1,21 @@
 import fc from 'fast-check';
-import type { Context } from 'mocha';
+import type { Context, Runner } from 'mocha';
 import { stopRigs } from '../faults/rig.js';
+import { loadApiStart } from './orders.js';
 import { noteTest } from './ran-tests.js';
 import { stopPostgres } from './postgres.js';
 import { SEED } from './seed.js';
+import { noteRunner } from './selection.js';
 import { stopStack } from './stack.js';
 import { stopTemporal } from './temporal.js';
 import { removeTestServer } from './time-skipping-server.js';
 
 fc.configureGlobal({ seed: SEED });
+
+export async function mochaGlobalSetup(this: Runner): Promise<void> {
+  noteRunner(this);
+  await loadApiStart();
+}
 
 /** Runs once after the last test file. The servers are started by the first test that asks for one. */
 export async function mochaGlobalTeardown(): Promise<void> {

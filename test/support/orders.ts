@@ -1,5 +1,6 @@
+import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
-import type { Client } from '@temporalio/client';
+import { Client } from '@temporalio/client';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
 import { bindOrders } from '../../src/orders/bind-orders.js';
@@ -8,6 +9,9 @@ import { bindRefunds } from '../../src/orders/bind-refunds.js';
 import { version1Workflows } from '../../src/orders/legacy/input.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { createLogger } from '../../src/platform/logger.js';
+import { PAYMENT_CAPABILITIES } from '../../src/platform/payment-config.js';
+import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
+import { workflowOptions } from '../../src/saga/client/temporal/workflow-options.js';
 import { planFor } from '../../src/saga/common/index.js';
 import type { Limits, SagaStart } from '../../src/saga/common/index.js';
 import { sagaStore } from '../../src/saga/postgres/index.js';
@@ -22,9 +26,11 @@ export const LIMITS: Limits = {
   recordTtlSeconds: 86_400,
 };
 
-const SILENT = createLogger('test', 'silent', { write: () => undefined });
+export const SILENT = createLogger('test', 'silent', { write: () => undefined });
 
 export const PLAN = ['payment', 'inventory'];
+
+let apiStart: SagaStart<Order> | undefined;
 
 /** An order with a new ID. */
 export function anOrder(change: Partial<Order> = {}): Order {
@@ -39,8 +45,17 @@ export function anOrder(change: Partial<Order> = {}): Order {
   };
 }
 
-/** The workflow input of an order. It also serves as the order's saga in calls to the store. */
-export function anInput(order: Order = anOrder(), limits: Partial<Limits> = {}): SagaStart<Order> {
+/** The workflow input of a new order, with the API's flags. It also serves as the order's saga in calls to the store. */
+export const anInput: typeof anOlderInput = (...args) => ({
+  ...(apiStart ?? assert.fail('Call anInput in a test or a hook, or after loadApiStart.')),
+  ...anOlderInput(...args),
+});
+
+/** The same without any flag, as an older order or a library user's saga has it. */
+export function anOlderInput(
+  order: Order = anOrder(),
+  limits: Partial<Limits> = {},
+): SagaStart<Order> {
   const { tenant, orderId: id } = order;
   return {
     inputVersion: 2,
@@ -80,3 +95,13 @@ export const boundRefunds = (pool: pg.Pool, client: Client, taskQueue: string) =
   bindRefunds({ ...parseConfig({}), taskQueue }, SILENT, pool, client);
 
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/** Asks the API's own code for an order's workflow input, at the newest level and with every payment capability. */
+export async function loadApiStart(): Promise<void> {
+  const config = parseConfig({ PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() });
+  const pool = { query: () => Promise.resolve({ rows: [{ level: NEWEST_LEVEL }] }) };
+  const { options } = bindOrders(config, SILENT, pool as unknown as pg.Pool, new Client());
+  const saga = anOlderInput();
+  const { args } = await workflowOptions(orderSaga, options, saga, saga.record, {});
+  apiStart = args[0] as SagaStart<Order>;
+}

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
-import type { Order } from '../../src/domain/order.js';
+import type { StepRecord } from '../../src/saga/common/index.js';
 import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, anOrder, LIMITS } from '../support/orders.js';
+import { anInput, anOlderInput, anOrder, LIMITS } from '../support/orders.js';
 import { effectsHeld } from '../support/world.js';
 import type { Call, Operation } from '../support/world.js';
 
@@ -22,14 +21,14 @@ describe('the compensations of an order in an outage', () => {
     customSteps: string[],
     down: readonly Operation[],
     times: number,
-    flags: Partial<SagaStart<Order>> = { isLevel5: true },
+    inputOf = anInput,
   ) {
     const failures = new Map<string, number>();
     const undoFails = ({ operation, key }: Call) => {
       failures.set(key, (failures.get(key) ?? 0) + 1);
       return down.includes(operation) && failures.get(key)! <= times ? 'pass' : undefined;
     };
-    const input = { ...anInput(anOrder({ customSteps, capture: 'manual' })), ...flags };
+    const input = inputOf(anOrder({ customSteps, capture: 'manual' }));
     const { ends, seen, handle } = await runs.run(
       { ...DONE, capture: 'refused', undoFails },
       input,
@@ -85,7 +84,7 @@ describe('the compensations of an order in an outage', () => {
   });
 
   it('wait for each other without the flag, as those of a library user and of an older order do', async () => {
-    const { begins } = await compensate([], ['release'], 9, {});
+    const { begins } = await compensate([], ['release'], 9, anOlderInput);
 
     assert.ok(begins.at(-1)! > 120);
   });

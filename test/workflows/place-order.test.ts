@@ -3,8 +3,9 @@ import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common'
 import pLimit from 'p-limit';
 import { DONE, eventsOf, SOLD_OUT, startOrderRuns, taskFailureOf } from '../support/order-runs.js';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
-import { anInput, anOrder } from '../support/orders.js';
+import { anInput, anOlderInput, anOrder } from '../support/orders.js';
 import { replay } from '../support/replay.js';
+import { isSelected } from '../support/selection.js';
 import { until } from '../support/until.js';
 import { BEHAVIOURS, effectsHeld, operationsOf } from '../support/world.js';
 import type { Behaviour, Call, Operation } from '../support/world.js';
@@ -57,6 +58,9 @@ function expected({ payment, inventory, cancelAt }: Case): readonly [string, str
   return ['charge reserve save', 'confirmed'];
 }
 
+/** For older code paths, whose cancel points the stored histories cover. */
+const WITHOUT_CANCELS = CASES.filter(({ cancelAt }) => cancelAt === 'never');
+
 const KEYS: Partial<Record<Operation, string>> = {
   charge: 'pay',
   reserve: 'inv',
@@ -74,8 +78,12 @@ describe('placeOrder', () => {
   });
   after(() => runs.stop());
 
-  async function runCase({ cancelAt, ...services }: Case, version: number) {
-    const input = anInput();
+  async function runCase(
+    { cancelAt, ...services }: Case,
+    inputOf: typeof anInput,
+    version: number,
+  ) {
+    const input = inputOf();
     const handle = runs.handleOf(input.workflowId);
     const step = { charge: services.payment, reserve: services.inventory }[cancelAt as string];
     const onCall = async ({ operation, nth }: Call): Promise<void> => {
@@ -89,29 +97,39 @@ describe('placeOrder', () => {
     return runs.run({ ...services, onCall }, input, version);
   }
 
-  for (const version of [2, 1]) {
-    describe(`of version ${version}, whatever its steps return and wherever a cancel comes,`, () => {
-      // Stored histories cover the cancel points of version 1.
-      const cases = CASES.filter(({ cancelAt }) => version === 2 || cancelAt === 'never');
+  for (const [kind, cases, inputOf, version] of [
+    ['version 2', CASES, anInput, 2],
+    ['an older order or a library user', WITHOUT_CANCELS, anOlderInput, 2],
+    ['version 1', WITHOUT_CANCELS, anOlderInput, 1],
+  ] as const) {
+    describe(`of ${kind}, whatever its steps return and wherever a cancel comes,`, () => {
+      const tests = new Map<Case, Mocha.Test>();
       let started: ReadonlyMap<Case, ReturnType<typeof runCase>>;
 
       before(() => {
         // The cases run concurrently, because each workflow skips time by itself.
         const limit = pLimit(6);
-        started = new Map(cases.map((one) => [one, limit(() => runCase(one, version))]));
+        const selected = cases.filter((one) => isSelected(tests.get(one)!));
+        started = new Map(
+          selected.map((one) => [one, limit(() => runCase(one, inputOf, version))]),
+        );
       });
+      // With `--bail`, some are still running.
+      after(() => Promise.allSettled(started.values()));
 
       for (const one of cases) {
-        it(`ends correctly: payment ${one.payment}, inventory ${one.inventory}, cancel at ${one.cancelAt}`, async () => {
-          const { ends, seen, id } = await started.get(one)!;
+        const test =
+          it(`ends correctly: payment ${one.payment}, inventory ${one.inventory}, cancel at ${one.cancelAt}`, async () => {
+            const { ends, seen, id } = await started.get(one)!;
 
-          assert.deepEqual([operationsOf(seen), ends], expected(one));
-          assert.equal(await runs.world.stored(id), ends);
-          assert.equal(effectsHeld(seen), ends === 'confirmed' ? 2 : 0);
-          for (const { operation, key } of seen.calls) {
-            assert.equal(key, operation in KEYS ? `${id}:${KEYS[operation]}` : '');
-          }
-        });
+            assert.deepEqual([operationsOf(seen), ends], expected(one));
+            assert.equal(await runs.world.stored(id), ends);
+            assert.equal(effectsHeld(seen), ends === 'confirmed' ? 2 : 0);
+            for (const { operation, key } of seen.calls) {
+              assert.equal(key, operation in KEYS ? `${id}:${KEYS[operation]}` : '');
+            }
+          });
+        tests.set(one, test);
       }
     });
   }

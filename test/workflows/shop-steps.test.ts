@@ -28,7 +28,7 @@ describe('an order with a step of the shop, under time skipping,', () => {
   it('polls for a day beside the sweep of payments, and is then compensated in reverse order', async () => {
     const { ends, seen, handle } = await runs.run(
       { ...DONE, instead: ({ operation }) => (operation === 'custom' ? 'pending' : undefined) },
-      { ...input(), isSwept: true },
+      input(),
     );
 
     assert.equal(ends, 'custom-expired');
@@ -45,7 +45,7 @@ describe('an order with a step of the shop, under time skipping,', () => {
     const seconds = 14 * 86_400;
     const { ends, seen, handle } = await runs.run(
       { ...DONE, instead: ({ operation }) => (operation === 'custom' ? 'pending' : undefined) },
-      { ...input(), isLevel5: true, waitSecondsByStep: { custom: seconds } },
+      { ...input(), waitSecondsByStep: { custom: seconds } },
     );
 
     assert.equal(ends, 'custom-expired');

@@ -88,9 +88,9 @@ describe('a compensation that fails', () => {
     await handle.result();
 
     assert.deepEqual(await refunds(), [
-      { priority: 0, longestWait: 60 },
+      { priority: 2, longestWait: 60 },
       { priority: 5, longestWait: 600 },
-      { priority: 0, longestWait: 600 },
+      { priority: 2, longestWait: 600 },
     ]);
   });
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ApplicationFailure } from '@temporalio/common';
 import {
   DONE,
   endOf,
@@ -8,7 +9,7 @@ import {
   startOrderRuns,
 } from '../support/order-runs.js';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
-import { anInput, anOrder } from '../support/orders.js';
+import { anInput, anOlderInput, anOrder } from '../support/orders.js';
 import { replay } from '../support/replay.js';
 import { countOf, effectsHeld, operationsOf } from '../support/world.js';
 import type { Call } from '../support/world.js';
@@ -33,7 +34,10 @@ describe('an order', () => {
 
   describe('with a pending payment', () => {
     it('polls under one key if no event comes, for longer than the step deadline', async () => {
-      const { ends, seen, handle, id } = await runs.run({ ...DONE, instead: pendingFor(10) });
+      const { ends, seen, handle, id } = await runs.run(
+        { ...DONE, instead: pendingFor(10) },
+        anOlderInput(),
+      );
 
       assert.deepEqual([ends, operationsOf(seen)], ['confirmed', 'charge reserve save']);
       const charges = seen.calls.filter(({ operation }) => operation === 'charge');
@@ -65,10 +69,7 @@ describe('an order', () => {
     });
 
     describe('with wait checks', () => {
-      const checked = () => ({
-        ...anInput(anOrder(), { waitDeadlineSeconds: 1_800 }),
-        isSwept: true,
-      });
+      const checked = () => anInput(anOrder(), { waitDeadlineSeconds: 1_800 });
 
       it('polls once early and once at its deadline', async () => {
         const scenario = { ...DONE, instead: pendingFor(Infinity) };
@@ -170,6 +171,26 @@ describe('an order', () => {
 
       assert.deepEqual([ends, countOf(seen, 'reserve')], ['payment-unavailable', 0]);
     });
+  });
+
+  it('stays in its review while the service returns only 429 for longer than a step may', async () => {
+    const input = anInput(anOrder({ customSteps: ['review'] }), { stepDeadlineMs: 12_000 });
+    const overflow = {
+      taskQueue: runs.taskQueue,
+      delayMs: 60_000,
+      stalledMs: 3_600_000,
+      earlierAttempts: 0,
+    };
+    const onCall = ({ operation, nth }: Call) =>
+      operation === 'custom' && nth > 1 && nth < 10
+        ? Promise.reject(ApplicationFailure.nonRetryable('429', 'StepLimited', overflow))
+        : Promise.resolve();
+    const instead = ({ operation, nth }: Call) =>
+      operation === 'custom' && nth === 1 ? 'pending' : undefined;
+
+    const { ends, seen } = await runs.run({ ...DONE, instead, onCall }, input);
+
+    assert.deepEqual([ends, countOf(seen, 'custom')], ['confirmed', 10]);
   });
 
   describe('with manual capture', () => {

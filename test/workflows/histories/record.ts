@@ -9,7 +9,7 @@ import { TOUR_HISTORIES, TOUR_RECORDINGS } from '../../saga/histories/recordings
 import { mochaGlobalTeardown } from '../../support/global.js';
 import { createHistoryFolder } from '../../support/history-files.js';
 import { startOrderRuns } from '../../support/order-runs.js';
-import { anInput, anOrder, memoOf } from '../../support/orders.js';
+import { anOlderInput, anOrder, memoOf } from '../../support/orders.js';
 import { startTourRig } from '../../support/tour-rig.js';
 import { until } from '../../support/until.js';
 import { COMMAND, RECORDINGS } from './recordings.js';
@@ -72,7 +72,7 @@ async function record({
   });
   // A wait without checks polls often, which would make a long history.
   const input = {
-    ...anInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 }),
+    ...anOlderInput(order, { waitDeadlineSeconds: isSwept ? 1_800 : 30 }),
     ...(isPrioritized && { isPrioritized }),
     ...(isLevel5 && { isLevel5 }),
   };

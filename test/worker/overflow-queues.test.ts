@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { ActivitySlotInfo, CustomSlotSupplier, TunerHolder } from '@temporalio/worker';
+import { createOverflowQueues } from '../../src/worker/overflow-queues.js';
+
+describe('an overflow queue', () => {
+  it('stops polling while 300 tasks run, and goes on when one ends', async () => {
+    const queues = createOverflowQueues('orders');
+    queues.add('PAYMENT', { url: 'http://payment', token: undefined });
+    const tuner = queues.workerOptions({ taskQueue: 'orders' })[0]!.tuner as TunerHolder;
+    const slots = tuner.activityTaskSlotSupplier as CustomSlotSupplier<ActivitySlotInfo>;
+    const reserve = () => slots.reserveSlot({} as never, new AbortController().signal);
+    const slotInfo = { type: 'activity', activityType: 'chargePayment' } as const;
+    for (let count = 0; count < 300; count += 1)
+      slots.markSlotUsed({ slotInfo, permit: await reserve() });
+    const polling = reserve().then(() => 'polls');
+    const state = () => Promise.race([polling, nextTurn('waits')]);
+
+    // A poll that got no task frees nothing.
+    slots.releaseSlot({ permit: {} });
+    assert.equal(await state(), 'waits');
+
+    slots.releaseSlot({ slotInfo, permit: {} });
+    assert.equal(await state(), 'polls');
+  });
+});
