@@ -20,6 +20,7 @@ export type Behavior =
   | 'works'
   | 'rejects'
   | 'waits'
+  | 'waits with 200'
   | 'fails'
   | 'limits'
   | 'is not found'
@@ -85,6 +86,8 @@ export async function startShopServices(
     if (state === 'voided' || state === 'compensated') return problem(409, 'step-voided');
     if (state === undefined && behavior === 'waits')
       return [202, { stepKey, status: 'pending', details: { state: 'in review' } }];
+    if (state === undefined && behavior === 'waits with 200')
+      return [200, { stepKey, status: 'pending_review' }];
     const result = state ?? write(call, stepKey, behavior === 'rejects' ? 'rejected' : 'done');
     return result === 'done'
       ? [201, { stepKey, details: detailsOf(call) }]

@@ -67,7 +67,10 @@ describe('what a shop’s own service returns:', () => {
     { status: 'step-voided' },
     { status: 'user_cancelled' },
     { status: 'not_authorized' },
-    { status: 'not_yet_issued' },
+    { status: 'not_ok' },
+    { status: 'not_yet_accepted' },
+    { status: 'not_awarded_error' },
+    { error: { code: 0, message: 'no' } },
     { status: 'disapproved' },
     { status: 'declined_free_trial' },
     { status: 'out_of_stock' },
@@ -88,7 +91,63 @@ describe('what a shop’s own service returns:', () => {
     });
   }
 
+  for (const [passes, ...bodies] of [
+    [
+      'step 201',
+      ...[
+        'pending_review',
+        'PendingApproval',
+        'WAITING',
+        'awaiting-review',
+        'processing',
+        'queued',
+      ].map((status) => ({ status })),
+      ...['in_progress', 'In Review', 'underReview', 'ON-HOLD'].map((state) => ({ state })),
+      { outcome: { type: 'pending' } },
+      ...['not_awarded', 'not_eligible', 'NOT_PAID', 'not_yet_issued'].map((status) => ({
+        status,
+      })),
+      ...['NO_ERROR', 'OK', { code: 0, message: '', cause: { id: null } }].map((error) => ({
+        error,
+      })),
+    ],
+    [
+      'step 200, step 201',
+      { approved: false },
+      { allowed: false },
+      { passed: false },
+      { ok: false },
+    ],
+    [
+      'check 201, step 200, step 201',
+      { status: 'label_queued' },
+      { status: 'processing_done' },
+      { status: 'balance_too_low' },
+    ],
+    [
+      'check 200, check 201, step 200, step 201',
+      { approved: true },
+      { ok: null },
+      { decision: 'decline' },
+    ],
+  ] as const) {
+    for (const fields of bodies) {
+      it(`${JSON.stringify(fields)} is done only for: ${passes}`, async () => {
+        const done: string[] = [];
+        for (const kind of ['check', 'step'] as const) {
+          for (const status of [200, 201]) {
+            respondWith(status, { stepKey, ...fields });
+            if ((await call(kind)) === 'done') done.push(`${kind} ${status}`);
+          }
+        }
+
+        assert.equal(done.join(', '), passes);
+      });
+    }
+  }
+
   for (const [kind, status, fields, expected] of [
+    ['step', 200, { status: 'in_review' }, /Return 202 .* or 201 .* if the step is done/],
     ['check', 200, {}, /^done$/],
     ['check', 200, { stepKey: 'ORD-2:own' }, /"stepKey" is not the Idempotency-Key/],
     ['step', 201, { stepKey: 'ORD-2:own' }, /"stepKey" is not the Idempotency-Key/],

@@ -25,8 +25,8 @@ It sends no token to any other service. OUTBOUND_PROXY applies as it does to the
 Examples:
   npx order-saga conformance payment --url http://127.0.0.1:3001 --capabilities pending,capture,refunds,changes
   npx order-saga conformance inventory --url http://127.0.0.1:3005 --step-body '{"items":[{"sku":"BOOK","quantity":1}]}'
-  npx order-saga conformance check --url http://127.0.0.1:3004/check
-  npx order-saga conformance custom --url http://127.0.0.1:3003/awards
+  npx order-saga conformance check --url http://127.0.0.1:3004/check --refused-body '{"amount":500000}'
+  npx order-saga conformance custom --url http://127.0.0.1:3003/awards --refused-body '{"userId":null}'
   npx order-saga conformance step --url http://127.0.0.1:3003 --step-path /awards --step-body '{"points":10}' \\
     --other-body '{"points":20}' --undo-path /revocations --key-member awardKey --undone revoked
 

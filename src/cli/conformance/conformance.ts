@@ -11,7 +11,7 @@ import { runChecks } from './run-checks.js';
 
 /** `conformance`: checks a service against the contract in docs/downstream.md. */
 export async function conformance(
-  { env, terminal: { json, out } }: Context,
+  { env, terminal: { json, out, note } }: Context,
   options: ConformanceOptions,
 ): Promise<ExitCode> {
   const request = requestOf(options);
@@ -22,6 +22,8 @@ export async function conformance(
   const checks = await planChecks(service, request, capabilities);
   const report = createReport(out);
   const findings = await runChecks(checks, json ? undefined : report.add);
+  for (const warning of checks.flatMap((check) => check.warning?.() ?? []))
+    (json ? note : out)(`warning: ${warning}`);
   if (json) out(JSON.stringify(findings, null, 2));
   else report.end(findings);
   return findings.some(({ isKept }) => isKept === false) ? EXIT.failed : EXIT.done;

@@ -19,9 +19,9 @@ import type { ServiceUnderCheck, TestOrder } from './service.js';
 import {
   assertState,
   detailsWarning,
-  NEEDS_REJECTION,
   ORDER_VARIANTS,
   shopCalls,
+  withoutRefusedBody,
 } from './shop-calls.js';
 import type { ShopResponse } from './shop-calls.js';
 
@@ -117,7 +117,7 @@ function refusalCheck(
     if (repeat.problem !== 'idempotency-key-reused') assertState(repeat, 'rejected');
     await requireOutcome(service.compensate(order), 'voided');
   });
-  return overrides !== undefined || rejectsSample ? check : untried(check, NEEDS_REJECTION);
+  return overrides !== undefined || rejectsSample ? check : withoutRefusedBody(check);
 }
 
 function compensationChecks(service: ServiceUnderCheck, contract: Contract): readonly Check[] {

@@ -16,6 +16,8 @@ export interface Check {
   readonly whyUntried?: string;
   /** Whether the text that `run` returns is a warning instead. */
   readonly isAdvisory?: boolean;
+  /** Asked once all checks have run. A warning does not change the exit code. */
+  readonly warning?: () => string | undefined;
   /** @returns what could not be checked, if anything. @throws Error that describes the violation. */
   readonly run: () => Promise<string | undefined>;
 }

@@ -5,13 +5,21 @@ import { isAccepted, isVoided, rejectionOf } from '../../platform/downstream/mea
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import { flawOfVerdict } from '../../platform/downstream/verdict.js';
 import type { Contract } from './contract.js';
-import { textOf } from './run-checks.js';
+import { textOf, untried } from './run-checks.js';
+import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 /** The sample, and an order that was placed without the optional fields. */
 export const ORDER_VARIANTS: readonly Body[] = [{}, { reference: null, metadata: {} }];
 
-export const NEEDS_REJECTION = 'not checked: it needs a --refused-body';
+const NO_REJECTION =
+  'the service has rejected no order in this run. A rejection that it sends with 200 or 201 can confirm the order, so test one with --refused-body';
+
+/** Marks the clause about rejections as not tried, with a warning unless another clause has seen one. */
+export const withoutRefusedBody = (refusal: Check, hasRejected = (): boolean => false): Check => ({
+  ...untried(refusal, 'not checked: it needs a --refused-body'),
+  warning: () => (hasRejected() ? undefined : NO_REJECTION),
+});
 
 const STATES = {
   done: '200 or 201 with its stepKey',

@@ -2,21 +2,22 @@
 import type { Body } from '../../platform/downstream/response.js';
 import { CONCURRENCY } from './checks.js';
 import type { Contract } from './contract.js';
-import { newOrder, untried } from './run-checks.js';
+import { newOrder } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 import {
   assertState,
   detailsWarning,
-  NEEDS_REJECTION,
   ORDER_VARIANTS,
   shopCalls,
+  withoutRefusedBody,
 } from './shop-calls.js';
 import type { ShopResponse } from './shop-calls.js';
 
 export function verdictChecks(service: ServiceUnderCheck, contract: Contract): readonly Check[] {
   const { call } = shopCalls(service, contract);
   const { otherBody: lostFields, rejectedBodies } = contract.step;
+  let hasRejected = false;
   const refusal = check('refusal', 'rejects with 422 order-rejected', async (order) => {
     assertState(await call(order, rejectedBodies[0]), 'rejected');
   });
@@ -42,7 +43,7 @@ export function verdictChecks(service: ServiceUnderCheck, contract: Contract): r
       await verdict(order);
       await verdict(order, lostFields);
     }),
-    rejectedBodies.length > 0 ? refusal : untried(refusal, NEEDS_REJECTION),
+    rejectedBodies.length > 0 ? refusal : withoutRefusedBody(refusal, () => hasRejected),
     { ...details, isAdvisory: true },
   ];
 
@@ -58,6 +59,7 @@ export function verdictChecks(service: ServiceUnderCheck, contract: Contract): r
   async function verdict(order: TestOrder, overrides?: Body): Promise<ShopResponse> {
     const response = await call(order, overrides);
     assertState(response, 'done', 'rejected');
+    hasRejected ||= response.state === 'rejected';
     return response;
   }
 }

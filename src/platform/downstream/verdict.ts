@@ -1,6 +1,10 @@
 /**
  * Whether the 2xx of a check or a step means that it is done. Some frameworks return 201 for every POST, whatever the
  * handler has decided, so the body counts too.
+ *
+ * This rule is frozen: add no word, field or pattern, and remove none. A word that means a failure to one service means a
+ * success to another, and released services depend on each result. The HTTP status is the verdict, and `conformance`
+ * finds a service that sends the wrong one.
  */
 import type { ShopStepKind } from '../../domain/added-steps.js';
 import { SUCCESS } from './meaning.js';
@@ -32,6 +36,25 @@ const MAY_CONTRADICT = /^(?:block(?:ed)?|expired|fraudulent)$/;
 
 const NEGATION = /^(?:not?|non|never|without|zero)$/;
 
+/** In a step's 201, any other negation is a state of what it has created, as in `not_awarded` or `NOT_PAID`. */
+const FAILS_IF_NEGATED = /^(?:approved|accepted|allowed|authori[sz]ed|ok|successful)$/;
+
+/** For a state without its separators. */
+const WAITS =
+  /^(?:pending|waiting|awaiting)|^(?:processing|queued|inprogress|inreview|underreview|onhold)$/;
+
+/** A check fails if one of these is `false`. */
+const CHECK_FLAGS = ['approved', 'allowed', 'passed', 'ok'];
+
+/** PHP and others send an empty value in place of none. */
+const EMPTY = /^(?:|null|none|false|0|\[\]|\{\})$/i;
+
+const HOW_TO_WAIT = {
+  check: 'a check must pass with 200 or 201, and cannot wait',
+  custom:
+    'a step waits with 202. Return 202 with the status "pending", or 201 without it if the step is done',
+};
+
 const HOW_TO_REJECT = 'To reject the order, return 422 order-rejected';
 
 /** @returns why the call is not done, without any of the body's values, or undefined if it is. */
@@ -43,11 +66,9 @@ export function flawOfVerdict(
   if (body === undefined) return flaw;
   if (body['stepKey'] === undefined) return flaw ?? 'it has no "stepKey"';
   if (body['stepKey'] !== key) return 'its "stepKey" is not the Idempotency-Key';
-  if (![200, 201, 203].includes(status) || isPending(status, body)) {
-    return kind === 'check'
-      ? 'a check must pass with 200 or 201, and cannot wait'
-      : 'a step is done with 200 or 201, and waits with 202 and the status "pending"';
-  }
+  if (![200, 201, 203].includes(status)) return HOW_TO_WAIT[kind];
+  const waiting = waitingField(body, kind, status);
+  if (waiting !== undefined) return `its "${waiting}" names a wait, but ${HOW_TO_WAIT[kind]}`;
   const contradicting = contradictingField(body, kind, status);
   if (contradicting !== undefined)
     return `its "${contradicting}" reports a failure. ${HOW_TO_REJECT}`;
@@ -59,21 +80,43 @@ export function flawOfVerdict(
   );
 }
 
-const isPending = (status: number, body: Body): boolean =>
-  (status === 201 ? ['status'] : STATE_FIELDS).some((name) =>
-    /^pending$/i.test(textOf(body[name])),
+/** A step's 201 says by itself that the step has taken effect, so less of its body counts against it. */
+const isStepCreated = (kind: ShopStepKind, status: number): boolean =>
+  kind === 'custom' && status === 201;
+
+function waitingField(body: Body, kind: ShopStepKind, status: number): string | undefined {
+  if (isStepCreated(kind, status))
+    return /^pending$/i.test(textOf(body['status'])) ? 'status' : undefined;
+  return STATE_FIELDS.find((name) =>
+    statesIn(body[name]).some((state) => WAITS.test(wordsOf(state).join(''))),
   );
+}
 
 function contradictingField(body: Body, kind: ShopStepKind, status: number): string | undefined {
   if (/^(?:false|0)$/i.test(textOf(body['success']))) return 'success';
-  // PHP and others send an empty value in place of none.
-  if (!/^(?:|null|none|false|0|\[\]|\{\})$/i.test(textOf(body['error']))) return 'error';
+  const { error } = body;
+  const isClean = isStepCreated(kind, status) ? reportsNoError(error) : EMPTY.test(textOf(error));
+  if (!isClean) return 'error';
   // In an address, `NO` is Norway.
   const isRegion = (name: string): boolean => name === 'state' && body[name] === 'NO';
-  return STATE_FIELDS.find(
-    (name) => !isRegion(name) && statesIn(body[name]).some((one) => contradicts(one, kind, status)),
+  const flag = kind === 'check' ? CHECK_FLAGS.find((name) => body[name] === false) : undefined;
+  return (
+    flag ??
+    STATE_FIELDS.find(
+      (name) =>
+        !isRegion(name) && statesIn(body[name]).some((one) => contradicts(one, kind, status)),
+    )
   );
 }
+
+/** Such as `NO_ERROR`, and `{ code: 0, message: "" }`, which is how Go writes an empty struct. */
+const reportsNoError = (error: unknown): boolean =>
+  /^(?:no_error|ok)$/i.test(textOf(error)) || hasOnlyEmptyValues(error);
+
+const hasOnlyEmptyValues = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? Object.values(value).every(hasOnlyEmptyValues)
+    : EMPTY.test(textOf(value));
 
 /** Such as `declined`, `["declined"]` and `{ type: "declined" }`. */
 function statesIn(value: unknown): string[] {
@@ -87,22 +130,26 @@ function statesIn(value: unknown): string[] {
 /** Such as `declined`, `cardDeclined` and `NOT_APPROVED`, but not `no-error` or `error_free`. */
 function contradicts(state: string, kind: ShopStepKind, status: number): boolean {
   if (WHOLE_FAILURES.test(state)) return true;
-  const words = state
-    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
-    .toLowerCase()
-    .split(/[^a-z\d]+/)
-    .filter((word) => word !== 'yet');
+  const words = wordsOf(state).filter((word) => word !== 'yet');
   const isStep = kind === 'custom';
+  const hasCreated = isStepCreated(kind, status);
   return words.some((word, index) => {
     const [before = '', after = ''] = [words[index - 1], words[index + 1]];
-    if (NEGATION.test(before)) return agrees(word) || MAY_AGREE.test(word);
+    if (NEGATION.test(before))
+      return hasCreated ? FAILS_IF_NEGATED.test(word) : agrees(word) || MAY_AGREE.test(word);
     if (after === 'list' || (word === 'error' && /^(?:free|none)$/.test(after))) return false;
     const isOfCall = !isStep || OF_THE_CALL.test(before);
     if (ENDED.test(word)) return isOfCall;
-    if (MAY_CONTRADICT.test(word)) return isOfCall && !(isStep && status === 201);
+    if (MAY_CONTRADICT.test(word)) return isOfCall && !hasCreated;
     return CONTRADICTS.test(word);
   });
 }
+
+const wordsOf = (state: string): string[] =>
+  state
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
+    .toLowerCase()
+    .split(/[^a-z\d]+/);
 
 const agrees = (state: string): boolean => SUCCESS.test(state) || AGREES.test(state);
 

@@ -79,6 +79,17 @@ describe('conformance of a shop’s checks and steps:', () => {
       assert.equal(out.match(/no ledger/g)?.length, kind === 'custom' ? 1 : undefined);
     });
 
+    it(`${kind} warns unless it has seen a rejection`, async () => {
+      const warning = /^warning: the service has rejected no order/m;
+      const { exitCode, out } = await run(kind, ['is correct']);
+
+      assert.equal(exitCode, 0);
+      assert.match(out, warning);
+      assert.match((await run(kind, ['is correct'], '--json')).err, warning);
+      assert.doesNotMatch((await run(kind, ['is correct'], ...REFUSED)).out, warning);
+      assert.doesNotMatch((await run(kind, ['rejects everything'])).out, warning);
+    });
+
     it(`${kind} rejects wrong options, and names an unreachable URL without its password`, async () => {
       const { url, close } = await startServer(({ socket }) => socket.destroy());
       const args = [kind, '--url', `${url.replace('//', '//shop:secret@')}/own`];
