@@ -7,11 +7,17 @@ import type { BoundSaga } from '../../src/saga/client/index.js';
 import { sagaStore } from '../../src/saga/postgres/index.js';
 import { defaultTable } from '../../src/saga/postgres/table.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { startTourRig } from '../support/tour-rig.js';
+import { gate, startTourRig } from '../support/tour-rig.js';
 import type { TourRig } from '../support/tour-rig.js';
 import { staySaga, tourSaga } from '../support/tour-workflows.js';
 import type { Tour } from '../support/tour-workflows.js';
 import { until } from '../support/until.js';
+
+async function renameSql(verb: string): Promise<string> {
+  const manual = await readFile(new URL('../../docs/library.md', import.meta.url), 'utf8');
+  const recipe = manual.split('### Rename a saga')[1]!.split('\n## ')[0]!;
+  return new RegExp('```sql\\s*(' + verb + '[^`]*)').exec(recipe)![1]!;
+}
 
 describe('a saga among other code', () => {
   let rig: TourRig;
@@ -56,10 +62,24 @@ describe('a saga among other code', () => {
     }
   }
 
+  it('is not ready for the manual’s rename until its afterCommit work is done', async () => {
+    const { open, pass } = gate();
+    const tour = await rig.start({ mail: pass });
+    const query = (await renameSql('select')).replaceAll('bookTrip', 'bookTour');
+    const isListed = async () =>
+      (await rig.pool.query<{ id: string }>(query)).rows.some(({ id }) => id.endsWith(tour.id));
+    await tour.untilCalled('mail');
+    assert.deepEqual([(await tour.view()).status, await isListed()], ['confirmed', true]);
+
+    open();
+
+    await tour.untilAfterCommit();
+    assert.equal(await isListed(), false);
+  });
+
   it('keeps its keys if it is renamed as the manual says', async () => {
     const first = await send(rig.tours);
-    const manual = await readFile(new URL('../../docs/library.md', import.meta.url), 'utf8');
-    const recipe = /### Rename a saga[^]*?```sql([^]*?)```/.exec(manual)![1]!;
+    const recipe = await renameSql('update');
     const rename = (from: string, to: string) =>
       rig.pool.query(recipe.replaceAll('bookTrip', from).replaceAll('bookJourney', to));
     const renamed = bindSaga(staySaga, { ...place(), workflowIdPrefix: 'bookTour-' });

@@ -3,8 +3,8 @@ import type { Client } from '@temporalio/client';
 import { WAKE_SIGNAL } from '../../common/index.js';
 import { digestOf } from '../start/key.js';
 
-/** Room for about 45 wakes. */
-const FREE_EVENTS = 500;
+/** Room for a long saga's own steps and its wakes. Temporal warns of a history from 10,240 events. */
+const FREE_EVENTS = 2_000;
 
 /** A little more than a wait's own polls add, so that they do not use up that room. */
 const FREE_EVENTS_PER_PERIOD = 6;
