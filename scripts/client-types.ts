@@ -21,7 +21,7 @@ interface Schema {
 
 /** OpenAPI has one object with optional fields, for the sake of client generators. */
 const NEXT_ACTION =
-  "{ readonly type: 'redirect'; readonly url: string } | { readonly type: 'client_secret'; readonly clientSecret: string }";
+  "{ readonly type: 'redirect'; readonly url: string } | { readonly type: 'redirect'; readonly url: string; readonly clientSecret: string } | { readonly type: 'client_secret'; readonly clientSecret: string }";
 
 /** Beyond this, an enum is a lookup table, such as the currencies, which the API takes in any case. */
 const MAX_LITERALS = 20;

@@ -34,7 +34,7 @@ export async function stripePayments({ publishableKey, options }, currency, amou
       return confirmationToken.id;
     },
     // The result does not matter here. The order has the outcome.
-    act: async ({ type, url, clientSecret }) =>
-      type === 'redirect' ? location.assign(url) : stripe.handleNextAction({ clientSecret }),
+    act: async ({ url, clientSecret }) =>
+      clientSecret ? stripe.handleNextAction({ clientSecret }) : location.assign(url),
   };
 }

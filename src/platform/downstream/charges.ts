@@ -49,15 +49,23 @@ const Changes = Type.Object({
   changes: Type.Array(Type.Object({ orderId: Type.String() })),
 });
 
+const LASTING_CODES: readonly unknown[] = ['payment_unknown', 'payment_unreadable'];
+
 /** The payment service has responded to a read with an error. */
 export class ReadFailed extends Error {
   readonly partialCapture: PartialCapture | undefined;
+  /** Whether the service says that a repeat will not help. */
+  readonly isLasting: boolean;
 
   constructor(path: string, response: ServiceResponse) {
     super(`${path} returned ${summaryOf(response)}`);
     this.partialCapture = partialCaptureIn(response.body);
+    this.isLasting = LASTING_CODES.includes(response.body?.['failureCode']);
   }
 }
+
+export const isLastingFailure = (error: unknown): boolean =>
+  error instanceof ReadFailed && error.isLasting;
 
 export interface ChargeStatus {
   readonly isPending: boolean;
@@ -160,7 +168,7 @@ function parse<Schema extends TSchema>(schema: Schema, body: Body, what: string)
 
 function toNextAction({ type, url, clientSecret }: Body): NextAction | null {
   if (type === 'redirect' && typeof url === 'string' && /^https?:\/\//i.test(url))
-    return { type, url };
+    return typeof clientSecret === 'string' ? { type, url, clientSecret } : { type, url };
   return type === 'client_secret' && typeof clientSecret === 'string'
     ? { type, clientSecret }
     : null;

@@ -54,5 +54,5 @@ const withRetryAfter = (options: ProblemOptions): ProblemOptions => ({
 export function disputeAdvice(failureCode: string | null): string | undefined {
   if (failureCode !== 'charge_disputed' && failureCode !== 'charge_for_pending_refund_disputed')
     return undefined;
-  return 'The charge is disputed. Accept or contest the dispute at the provider, and do not pay the customer by other means.';
+  return 'The charge is disputed. Accept or contest the dispute at the provider, and do not pay the disputed amount by other means.';
 }

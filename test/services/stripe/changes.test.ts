@@ -180,7 +180,10 @@ describe('the capability "changes" in Stripe mode', () => {
         await service.compensate(order),
       ]) {
         assert.equal(status, 422);
-        assert.match(String(body['detail']), /is disputed.*do not pay the customer by other means/);
+        assert.match(
+          String(body['detail']),
+          /is disputed.*do not pay the disputed amount by other means/,
+        );
       }
     });
   });

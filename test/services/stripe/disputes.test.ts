@@ -34,6 +34,28 @@ describe('the disputes of a payment of 1000', () => {
     return `${dispute!.status} ${dispute!.amount}, refunded ${amountRefunded}`;
   }
 
+  it('cost a compensation no read while none is known', async () => {
+    assert.equal((await service.compensate(order)).summary, '200 refunded');
+    assert.ok(!stripe.requests.some(({ operation }) => operation === 'list-disputes'));
+  });
+
+  it('stop a compensation that Stripe would accept, once they are known', async () => {
+    resolve(1000).is_charge_refundable = true;
+    await service.read(order);
+
+    assert.equal((await service.compensate(order)).body['failureCode'], 'charge_disputed');
+    assert.equal(stripe.moneyOf(order).refunded, 0);
+  });
+
+  it('do not stop a compensation after a win that the key may not read', async () => {
+    dispute('needs_response', 1000);
+    await service.read(order);
+    stripe.deny('list-disputes');
+    stripe.account.dispute(stripe.intentOf(order).id, 'won');
+
+    assert.equal((await service.compensate(order)).summary, '200 refunded');
+  });
+
   it('take nothing if Stripe has blocked them', async () => {
     dispute('prevented', 1000, 'block');
 

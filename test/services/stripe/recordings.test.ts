@@ -54,11 +54,18 @@ describe('the payment service, with states from recorded Stripe traffic,', () =>
     });
   });
 
-  it('redirects to Alipay', async () => {
+  it('redirects to a wallet, with the client secret', async () => {
     await service.charge(order, { paymentMethod: 'pm_alipay', returnUrl: 'https://shop.example/' });
 
     const url = `${stripe.url}/authenticate/${stripe.intentOf(order).id}`;
-    assert.deepEqual((await service.read(order))['nextAction'], { type: 'redirect', url });
+    const intent = stripe.intentOf(order);
+    const expected = { type: 'redirect', url, clientSecret: intent.client_secret };
+    assert.deepEqual((await service.read(order))['nextAction'], expected);
+    for (const wallet of ['cashapp', 'swish']) {
+      const type = `${wallet}_handle_redirect_or_display_qr_code`;
+      Object.assign(intent, { next_action: { type, [type]: { hosted_instructions_url: url } } });
+      assert.deepEqual((await service.read(order))['nextAction'], expected);
+    }
   });
 
   it('declines a single-use method whose confirm has met an account fault, and takes nothing', async () => {

@@ -2,9 +2,15 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import type { Provider } from './provider.js';
 
+/** What only a bundled provider declares. */
+export interface ProviderTraits {
+  /** It rejects the refund of a disputed payment by itself. */
+  readonly rejectsDisputedRefunds?: boolean;
+}
+
 /** The adapter's dependencies. */
 export interface Context {
   readonly pool: pg.Pool;
-  readonly provider: Provider;
+  readonly provider: Provider & ProviderTraits;
   readonly logger: FastifyBaseLogger;
 }

@@ -1,5 +1,6 @@
 /** What the provider has taken, refunded and withdrawn: for one charge, and for a period. */
 import type pg from 'pg';
+import { rulesOutRefunds } from '../../../domain/dispute.js';
 import { inTransaction } from '../../../saga/postgres/index.js';
 import type { Period } from '../../../util/moment.js';
 import type { ChargeMoney, ChargeRef, ListedRefund, TotalsPage } from '../payments.js';
@@ -8,20 +9,31 @@ import type { Context } from './context.js';
 import { findByPaymentIds, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
 import { unknownOutcome } from './provider-errors.js';
+import type { Dispute } from './provider.js';
 import { refundsOf } from './refund-rows.js';
 import type { RefundRow } from './refund-rows.js';
 
-/** Updates a paid payment's dispute from the provider. If disputes cannot be read, the stored one stays. */
-export async function syncDispute({ pool, provider }: Context, row: CreatedRow): Promise<void> {
-  if (provider.dispute === undefined) return;
+/** Reads and stores a paid payment's dispute. If disputes cannot be read, the stored one stays. */
+export async function syncDispute(
+  { pool, provider }: Context,
+  row: CreatedRow,
+): Promise<Dispute | undefined> {
+  if (provider.dispute === undefined) return undefined;
   const { rows } = await pool.query<{ at: string }>('select clock_timestamp()::text as at');
   const dispute = await provider.dispute(row.paymentId).catch(unknownOutcome);
-  if (!dispute) return;
+  if (!dispute) return undefined;
   await pool.query(
     `update provider_payments set dispute = $2, dispute_read_at = $3
      where charge_key = $1 and (dispute_read_at is null or dispute_read_at <= $3)`,
     [row.chargeKey, dispute, rows[0]?.at],
   );
+  return dispute;
+}
+
+/** Whether a dispute rules out a refund now. A provider that checks this itself is asked only about a known dispute. */
+export async function isDisputed(context: Context, row: CreatedRow): Promise<boolean> {
+  if (context.provider.rejectsDisputedRefunds && !row.hasDispute) return false;
+  return rulesOutRefunds(await syncDispute(context, row));
 }
 
 /** Reads the clock under the payment's lock, so that a higher version never has older contents. */

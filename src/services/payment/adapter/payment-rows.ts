@@ -16,6 +16,8 @@ export interface PaymentRow extends ChargeRef {
   readonly state: 'open' | 'authorized' | 'paid' | 'refunded' | 'declined' | 'voided';
   readonly declineCode: string | null;
   readonly isCompensated: boolean;
+  /** Whether a read has ever found a dispute or an inquiry. */
+  readonly hasDispute: boolean;
   readonly attempt: number;
   readonly createdAt: Date;
 }
@@ -31,7 +33,8 @@ export class StaleRow extends Error {}
 /** A float8 is exact up to the largest amount, and `pg` returns it as a number. */
 const COLUMNS = `charge_key as "chargeKey", order_id as "orderId",
   coalesce(amount_minor, 0)::float8 as amount, currency, capture, payment_id as "paymentId", state,
-  decline_code as "declineCode", is_compensated as "isCompensated", attempt, created_at as "createdAt"`;
+  decline_code as "declineCode", is_compensated as "isCompensated", attempt, created_at as "createdAt",
+  dispute is not null as "hasDispute"`;
 
 export async function findPayments(
   pool: pg.Pool,

@@ -5,6 +5,7 @@ import type { ChargeRef, Payments, Refund } from '../payments.js';
 import { disputeAdvice, PAYMENT_PROBLEMS } from '../problems.js';
 import { alert } from './alerts.js';
 import type { Context } from './context.js';
+import { isDisputed } from './money.js';
 import { findPayment, isCreated, markCompensated, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
 import { isOldFault, Limited, unknownOutcome } from './provider-errors.js';
@@ -84,7 +85,11 @@ async function send(context: Context, row: CreatedRow, stored: RefundRow): Promi
   else if (error !== undefined) unknownOutcome(error);
 }
 
-/** Sends a refund and stores it. @returns the provider's error, unless the refund turns out to exist despite it. */
+/**
+ * Sends a refund and stores it, unless the payment is disputed.
+ *
+ * @returns the error, unless the refund turns out to exist despite it.
+ */
 export async function sendRefund(
   context: Context,
   row: CreatedRow,
@@ -92,6 +97,7 @@ export async function sendRefund(
   request: NewRefund,
 ): Promise<unknown> {
   const { refundKey, amount } = request;
+  if (await isDisputed(context, row)) return new Rejected('charge_disputed');
   const [sent] = await Promise.allSettled([context.provider.refund(row.paymentId, key, request)]);
   if (sent.status === 'fulfilled') {
     const made = sent.value;

@@ -106,14 +106,16 @@ function declineCodeOf(intent: Stripe.PaymentIntent): string | undefined {
 
 function nextActionOf(intent: Stripe.PaymentIntent): NextAction | undefined {
   if (intent.status !== 'requires_action') return undefined;
-  const action = intent.next_action;
+  const { next_action: action, client_secret: clientSecret } = intent;
+  const redirect = action?.redirect_to_url?.url;
+  if (typeof redirect === 'string') return { type: 'redirect', url: redirect };
   const url =
-    action?.redirect_to_url?.url ??
     action?.alipay_handle_redirect?.url ??
     action?.cashapp_handle_redirect_or_display_qr_code?.hosted_instructions_url ??
     action?.swish_handle_redirect_or_display_qr_code?.hosted_instructions_url;
-  if (typeof url === 'string') return { type: 'redirect', url };
-  const clientSecret = intent.client_secret;
+  // A wallet's page may be only a QR code. With the secret, Stripe.js can open its app.
+  if (typeof url === 'string')
+    return { type: 'redirect', url, ...(clientSecret !== null && { clientSecret }) };
   return clientSecret === null ? undefined : { type: 'client_secret', clientSecret };
 }
 

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import type Stripe from 'stripe';
 import type { Config } from '../../../platform/config.js';
 import { isLiveKey } from '../../../platform/payment-config.js';
+import type { ProviderTraits } from '../adapter/context.js';
 import { KeySpent, Rejected } from '../adapter/provider.js';
 import type { NewPayment, Provider, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
 import { toStripeAmount } from './amounts.js';
@@ -27,7 +28,10 @@ const MAX_KEY_LENGTH = 255;
  */
 const isToken = (paymentMethod: string): boolean => paymentMethod.startsWith('ctoken_');
 
-export function createStripeProvider(config: Config, log: Log): Required<Provider> {
+export function createStripeProvider(
+  config: Config,
+  log: Log,
+): Required<Provider> & ProviderTraits {
   const stripe = createStripeClient(config);
   const { paymentIntents: intents, refunds } = stripe;
   const isLive = isLiveKey(config.payments.stripe.secretKey);
@@ -62,7 +66,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
 
   const listed = createListedPayments(log);
   const changes = changeReads(stripe, fail);
-  return withRepeats({
+  const provider = withRepeats({
     name: 'stripe',
     isLive,
 
@@ -133,6 +137,7 @@ export function createStripeProvider(config: Config, log: Log): Required<Provide
     totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
     diagnose: async () => [...(await diagnose(stripe, isLive, fail)), ...listed.findings()],
   });
+  return { ...provider, rejectsDisputedRefunds: true };
 }
 
 function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
