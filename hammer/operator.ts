@@ -46,12 +46,13 @@ export function createOperator(product: Product, clients: Clients, seed: string)
     orderId: string,
     step: string,
     why: string,
+    more: { readonly paidOutside?: true } = {},
   ): Promise<unknown> {
     const url = `${product.apis[0]}/orders/${orderId}/undo/${request.split('-')[0] ?? ''}`;
     return clients.sendRecorded({ request, tenant: 'operator', orderId, step }, url, {
       method: 'POST',
       headers: { authorization },
-      body: JSON.stringify({ step, who: 'hammer', why }),
+      body: JSON.stringify({ step, who: 'hammer', why, ...more }),
     });
   }
 
@@ -83,7 +84,9 @@ export function createOperator(product: Product, clients: Clients, seed: string)
         );
       } else if (choice === 2) {
         product.stripe?.spare(orderId);
-        await tell('resolve-undo', orderId, 'payment', 'paid by bank transfer');
+        await tell('resolve-undo', orderId, 'payment', 'paid by bank transfer', {
+          paidOutside: true,
+        });
       }
     }
   }

@@ -39,11 +39,15 @@ export function whyStuck(step: string, lastError: string | undefined): string {
 export const keptAdvice = (amountKept: number, currency: string): string =>
   `The order is cancelled, but the provider holds ${formatMoney(amountKept, currency)} of the customer's money. Unless someone has returned it by hand, refund it. If that fails too, resolve the payment and return it by other means.`;
 
-export function disputeAdvice(dispute: NonNullable<OrderMoney['dispute']>): string {
+export function disputeAdvice(
+  dispute: NonNullable<OrderMoney['dispute']>,
+  currency: string,
+): string {
+  const amount = formatMoney(dispute.amount, currency);
   if (dispute.status === 'lost')
-    return "The dispute is lost, so the customer's bank has returned the money. Do not return it again.";
+    return `The dispute is lost, so the customer's bank has returned ${amount}. Do not return that amount again.`;
   if (rulesOutRefunds(dispute))
-    return "The customer's bank has taken the money back. Accept or counter the dispute at the provider. Do not refund or pay by other means while it is open.";
+    return `The customer's bank has taken back ${amount}. Accept or counter the dispute at the provider. Do not return that amount again while it is open.`;
   return /^warning_(?!closed)/.test(dispute.status)
     ? 'The bank has opened an inquiry. Respond at the provider, or refund the payment before it becomes a dispute.'
     : 'The dispute is closed, and the payment can be refunded.';
@@ -52,7 +56,7 @@ export function disputeAdvice(dispute: NonNullable<OrderMoney['dispute']>): stri
 /** What to do about the provider's state of an order's money. */
 export const moneyAdvice = ({ amountKept, currency, dispute }: OrderMoney): readonly string[] => [
   ...(amountKept ? [keptAdvice(amountKept, currency)] : []),
-  ...(dispute ? [disputeAdvice(dispute)] : []),
+  ...(dispute ? [disputeAdvice(dispute, currency)] : []),
 ];
 
 /** Undefined unless staff have captured a part of the hold, whose compensation is then stuck. */

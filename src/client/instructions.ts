@@ -4,7 +4,7 @@
  */
 import { amountDisputed, rulesOutRefunds } from '../domain/dispute.js';
 import { isLive, totalOf } from '../domain/money-facts.js';
-import { isKnownCharged } from '../domain/money-statement.js';
+import { isKnownCharged, isLeftToOperator } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.js';
@@ -22,6 +22,8 @@ const REFUNDED = 'Pay nothing: the provider has refunded it.';
 const PENDING = "Pay nothing: the provider's refund is pending.";
 const DISPUTED = "Pay nothing: the customer's bank has taken the money back in a dispute.";
 const DONE = 'Do nothing: the service has done it.';
+
+const UNLESS_PAID = 'unless someone already has';
 
 const OWED_AGAIN =
   'Start a new refund, or resolve this one as paid outside the provider: the customer did not get this money.';
@@ -71,20 +73,13 @@ function paymentInstruction(
   // Only money that the provider has reported can be settled.
   const isSettled = amountSettled > ofRefunds;
   if (!isSettled && !isKnownCharged(order.steps))
-    return `Check the provider first: the payment is not known to have been charged. If it is pending or only held, cancel it there. Pay ${amount} only if it is charged and not refunded.`;
+    return `Check the provider first: the payment is not known to have been charged. If it is pending or only held, cancel it there. If it is charged, and neither refunded nor disputed, pay ${amount}, ${UNLESS_PAID}.`;
   if (!isSettled && step.outcomeUnknown) return checkProvider(amount);
-  return resolvesOf(step).length > 1 && !wasUnread(step)
-    ? `Ask the operator of the earlier resolve what they have paid. Pay the rest of ${amount} ${wayOf(step, order)}.`
-    : payNow(amount, step, order);
+  return payInstruction(amount, step, order);
 }
 
 const isResolved = ({ steps }: RefundDocument): boolean =>
   steps.some(({ name, state }) => name === 'refund' && state === 'resolved');
-
-const isLeftToOperator = (refund: RefundDocument): boolean =>
-  isLive(refund) &&
-  isResolved(refund) &&
-  (refund.providerRefundId === undefined || refund.failureCode !== null);
 
 /** A compensation also runs for a step that has failed, or was never called. */
 function reversalInstruction({ name, state, outcomeUnknown }: StepDocument): string {
@@ -134,8 +129,11 @@ function moneyInstruction(
   const disputed = amountDisputed(order?.dispute);
   if (disputed >= left) return DISPUTED;
   if (disputed > 0)
-    return `Check the dispute first: the customer's bank has taken back ${formatMoney(disputed, refund.currency)}. Pay only what they are still owed of ${amount}, outside the provider.`;
+    return `Check the dispute first: the customer's bank has taken back ${formatMoney(disputed, refund.currency)}. Pay only what they are still owed of ${amount}, outside the provider, ${UNLESS_PAID}.`;
   if (hasFailed) {
+    // While that dispute was open, the operator was told to pay the rest.
+    if (hasWonPart(order) && step.state === 'resolved')
+      return `Ask the operator of the resolve what they have paid during the dispute. Start a new refund only for what the customer is still owed of ${amount}.`;
     const mayBePaid = step.state === 'resolved' && resolvesOf(step).at(-1)?.paidOutside;
     return warning ?? (mayBePaid ? OWED_UNLESS_PAID : OWED_AGAIN);
   }
@@ -144,8 +142,11 @@ function moneyInstruction(
   if (step.state === 'unknown' || step.outcomeUnknown) return checkProvider(amount);
   if (left < refund.amount)
     return `Check the order's other refunds first: with these ${amount}, they add up to more than the charge.`;
-  return overlapInstruction(refund, others) ?? payNow(amount, step, order);
+  return overlapInstruction(refund, others) ?? payInstruction(amount, step, order);
 }
+
+const hasWonPart = (order: OrderDocument | undefined): boolean =>
+  order?.dispute?.status === 'won' && order.dispute.amount < order.amount;
 
 /** For a refund whose money a colleague may have returned in another way. */
 function overlapInstruction(
@@ -168,13 +169,20 @@ function overlapInstruction(
   return `Check first whether the later refunds (${ids.join(', ')}) are this money. Pay only what the customer is still owed of ${amount}.`;
 }
 
-const wasUnread = (step: StepDocument): boolean => resolvesOf(step).at(-1)?.paymentUnread === true;
-
-/** The order cannot know whether someone has paid. */
-const payNow = (amount: string, step: StepDocument, order: OrderDocument | undefined): string =>
-  wasUnread(step)
-    ? `Check the provider first: the payment could not be read at the resolve. Pay ${amount} ${wayOf(step, order)}, but only if no refund or dispute has returned it.`
-    : `Pay ${amount} now, ${wayOf(step, order)}. Only the operator who resolved it pays, and only once.`;
+/** The order cannot know whether someone has paid, and shows this sentence afterwards too. */
+function payInstruction(
+  amount: string,
+  step: StepDocument,
+  order: OrderDocument | undefined,
+): string {
+  const way = wayOf(step, order);
+  const resolves = resolvesOf(step);
+  if (resolves.at(-1)?.paymentUnread)
+    return `Check the provider first: its refunds and disputes could not be read at the resolve. If none has returned the money, pay ${amount} ${way}, ${UNLESS_PAID}.`;
+  if (resolves.length > 1)
+    return `Ask the operator of the earlier resolve what they have paid. Pay the rest of ${amount} ${way}, ${UNLESS_PAID}.`;
+  return `Pay ${amount} now, ${way}, ${UNLESS_PAID}: check your own records, and the provider's refunds and disputes. Only the operator who resolved it pays.`;
+}
 
 /** A provider refuses to refund a disputed payment. The way stays the same after a win, or it would look like a new debt. */
 function wayOf(step: StepDocument, order: OrderDocument | undefined): string {
@@ -185,7 +193,7 @@ function wayOf(step: StepDocument, order: OrderDocument | undefined): string {
 }
 
 const checkProvider = (amount: string): string =>
-  `Check the provider first: a call may have refunded it. Once the payment service is healthy, pay ${amount} only if the provider shows no such refund, not even a pending one.`;
+  `Check the provider first: a call may have refunded it. Once the payment service is healthy, look for such a refund, even a pending one, and for a dispute. If there is none, pay ${amount}, ${UNLESS_PAID}.`;
 
 const checkService = (service: string, act: string): string =>
   `Check ${service} first: a call may have taken effect. If none has once the service is healthy, ${act}.`;

@@ -1,15 +1,15 @@
 import type { SagaStatus, StepRecord } from '../saga/model/index.js';
 import { isAddedStep } from './added-steps.js';
 import { rulesOutRefunds } from './dispute.js';
-import { totalOf } from './money-facts.js';
+import { isLive, totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
 import type { OrderDispute } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
-type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown'>;
+type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
 
-interface Step extends Call, Pick<StepRecord, 'compensationState' | 'waitingSince'> {
+interface Step extends Call, Pick<StepRecord, 'compensationState'> {
   /** `refunded` or `voided`. Orders of the first build of 0.1.0 do not have it. */
   readonly compensationOutcome?: string | undefined;
 }
@@ -101,16 +101,30 @@ function mirroredStatement(order: OrderMoney, refunds: readonly RefundMoney[]): 
   return [
     amountRefunded >= amount ? `Refunded ${money(amount)}` : `Charged ${money(amount)}`,
     ...(amountRefunded > 0 && amountRefunded < amount ? [`refunded ${money(amountRefunded)}`] : []),
-    ...(amountPending > 0
-      ? [`refund of ${money(amountPending)} pending${reasonsOf(refunds)}`]
-      : []),
-    ...(amountSettled > 0 ? [`${money(amountSettled)} settled by an operator`] : []),
+    ...openRefunds(amountPending, refunds, order.currency),
+    ...(amountSettled > 0 ? [`refund of ${money(amountSettled)} left to an operator`] : []),
     ...(amountKept > 0 ? [`${money(amountKept)} not returned: needs an operator`] : []),
     ...(isResolved ? ['compensation resolved by an operator'] : []),
     ...(step?.compensationState === 'stuck' && amountPending === 0 && amountRefunded < amount
       ? ['refund needs an operator']
       : []),
   ].join(', ');
+}
+
+/** Describes `amountPending`. What the provider has accepted ends by itself, and a stuck call may not. */
+function openRefunds(
+  amountPending: number,
+  refunds: readonly RefundMoney[],
+  currency: string,
+): string[] {
+  const stuck = Math.min(amountPending, totalOf(refunds.filter(isStuck)));
+  const pending = amountPending - stuck;
+  return [
+    ...(pending > 0
+      ? [`refund of ${formatMoney(pending, currency)} pending${reasonsOf(refunds)}`]
+      : []),
+    ...(stuck > 0 ? [`refund of ${formatMoney(stuck, currency)} stuck`] : []),
+  ];
 }
 
 function reasonsOf(refunds: readonly RefundMoney[]): string {
@@ -137,7 +151,7 @@ function stepStatement(order: OrderMoney): string {
       }
       return step.outcomeUnknown
         ? `${amount} resolved by an operator, ${UNKNOWN}`
-        : `${amount} settled by an operator`;
+        : `Charged ${amount}, refund left to an operator`;
     case 'stuck':
       return `${compensationText(order.steps, amount)} needs an operator`;
     case 'pending':
@@ -215,9 +229,22 @@ function isPaid(refund: RefundMoney): boolean {
   return state === 'done' || state === 'resolved';
 }
 
+/** Whether the provider shows a refund for it that has not failed. */
+const hasProviderRefund = ({ providerRefundId, failureCode }: RefundMoney): boolean =>
+  providerRefundId !== undefined && !failureCode;
+
+function isStuck(refund: RefundMoney): boolean {
+  const call = callOf(refund);
+  return call?.state === 'stuck' && call.waitingSince === undefined && !hasProviderRefund(refund);
+}
+
+/** Whether a resolve has made the refund an operator's job. The order cannot tell whether they have paid. */
+export const isLeftToOperator = (refund: RefundMoney): boolean =>
+  isLive(refund) && callOf(refund)?.state === 'resolved' && !hasProviderRefund(refund);
+
 function isInDoubt(refund: RefundMoney): boolean {
   const call = callOf(refund);
-  const isAtProvider = refund.providerRefundId && !refund.failureCode && !refund.warning;
+  const isAtProvider = hasProviderRefund(refund) && !refund.warning;
   return (
     !isAtProvider && isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true)
   );
@@ -225,22 +252,44 @@ function isInDoubt(refund: RefundMoney): boolean {
 
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
+  const { refunded, pending, byOperator, inDoubt } = refundTotals(order, refunds);
+  if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
+  return [
+    `Charged ${money(order.amount)}`,
+    ...(refunded > 0 ? [`refunded ${money(refunded)}`] : []),
+    ...openRefunds(pending, refunds, order.currency),
+    ...(byOperator > 0 ? [`refund of ${money(byOperator)} left to an operator`] : []),
+    ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
+  ].join(', ');
+}
+
+/** What is known to have reached the customer. A confirmed order's `amountRefunded` also counts its resolves. */
+export const knownRefunded = (order: OrderMoney, refunds: readonly RefundMoney[]): number =>
+  order.status === 'confirmed'
+    ? refundTotals(order, refunds).refunded
+    : (order.amountRefunded ?? 0);
+
+/** Splits a confirmed order's refunds by how sure their money is. */
+function refundTotals(
+  order: OrderMoney,
+  refunds: readonly RefundMoney[],
+): Readonly<Record<'refunded' | 'pending' | 'byOperator' | 'inDoubt', number>> {
   const { amountRefunded = 0, amountPending: pending = 0 } = amountsOf(order, refunds);
   const doubtful = refunds.filter(isInDoubt);
   // A resolve that follows a pending refund counts in `amountPending`.
   const followed = Math.min(pending, totalOf(doubtful.filter(({ warning }) => warning)));
   // The refunds may have been read later than the order.
   const inDoubt = Math.min(amountRefunded, totalOf(doubtful) - followed);
-  const certain = totalOf(refunds.filter((one) => isPaid(one) && !isInDoubt(one)));
-  // `amountRefunded` is capped at the charge, so it may not include all that is in doubt.
-  const refunded = Math.max(amountRefunded - inDoubt, Math.min(amountRefunded, certain));
-  if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
-  return [
-    `Charged ${money(order.amount)}`,
-    ...(refunded > 0 ? [`refunded ${money(refunded)}`] : []),
-    ...(pending > 0 ? [`refund of ${money(pending)} pending${reasonsOf(refunds)}`] : []),
-    ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
-  ].join(', ');
+  // With a warning, a resolve follows a pending refund or a dispute, and is not in `amountRefunded`.
+  const counted = refunds.filter((one) => isPaid(one) && !isInDoubt(one) && !one.warning);
+  const byOperator = Math.min(amountRefunded, totalOf(counted.filter(isLeftToOperator)));
+  const certain = totalOf(counted.filter((one) => !isLeftToOperator(one)));
+  // `amountRefunded` is capped at the charge, so it may not include all that is unsure.
+  const refunded = Math.max(
+    amountRefunded - inDoubt - byOperator,
+    Math.min(amountRefunded, certain),
+  );
+  return { refunded, pending, byOperator, inDoubt };
 }
 
 /** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `amountPending` nor `dispute`, so the refunds supply what the order does not count. */

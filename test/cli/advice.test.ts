@@ -92,7 +92,7 @@ describe('the CLI’s advice after a resolve', () => {
 
       for (const text of [shown, explained(order)]) {
         assert.match(text, /not known to have been charged/);
-        assert.doesNotMatch(text, /Pay \S+ now|settled by an operator/);
+        assert.doesNotMatch(text, /Pay \S+ now|left to an operator/);
       }
     });
   }

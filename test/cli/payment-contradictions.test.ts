@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { unpaidResolves } from '../../src/cli/audit/unpaid-resolves.js';
 import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
 import type {
   Evidence,
@@ -312,5 +313,32 @@ describe('the records of holds and refunds', () => {
   for (const [what, evidence, says] of FAULTS) {
     it(`are contradicted by ${what}`, () =>
       assert.match(contradictionsIn(evidence).join('\n'), says));
+  }
+});
+
+describe('the audit of a resolved refund of 200 beside a paid one of 300, by a ledger alone,', () => {
+  for (const [what, terms, inLedger, expected] of [
+    ['lists one through the provider', { view: null }, 300, 1],
+    ['accepts one that the ledger has', { view: null }, 500, 0],
+    ['leaves out one that is paid outside', { view: null, paidOutside: true }, 300, 0],
+    ['leaves out one from before paidOutside', undefined, 300, 0],
+  ] as const) {
+    it(what, () => {
+      const resolved = refund('B', 200, 'confirmed', 'resolved');
+      const resolve = {
+        action: 'resolve',
+        who: 'ada',
+        why: 'x',
+        at: AT,
+        ...(terms && { terms }),
+      } as const;
+      const steps = [{ ...resolved.steps![0]!, interventions: [resolve] }];
+      const amounts = { charged: ALL, refunded: inLedger, disputed: 0 };
+
+      assert.equal(
+        unpaidResolves(refunded([A, { ...resolved, steps }], []), amounts).length,
+        expected,
+      );
+    });
   }
 });

@@ -28,6 +28,13 @@ const aRefund = (fields: object) =>
     ...fields,
   }) as unknown as RefundDocument;
 
+/** An instruction stays on the order after it has been followed, so none may ask for money without a condition. */
+function assertInstruction(instruction: string | undefined, expected: RegExp): void {
+  const text = String(instruction);
+  assert.match(text, expected);
+  if (/\bpay (?!nothing)/i.test(text)) assert.match(text, /unless someone already has|still owed/);
+}
+
 describe('the instruction after a resolve', () => {
   const PAYMENTS: readonly [step: object, order: object, expected: RegExp, refunds?: object[]][] = [
     [{ compensationState: 'stuck' }, {}, /^Wait: a call may be in flight/],
@@ -57,7 +64,7 @@ describe('the instruction after a resolve', () => {
       const step = aStep('payment', { compensationState: 'resolved', ...fields });
       const facts = { order: anOrder({ ...money, steps: [step] }), refunds: refunds.map(aRefund) };
 
-      assert.match(String(compensationInstruction(step, facts)), expected);
+      assertInstruction(compensationInstruction(step, facts), expected);
     });
   }
 
@@ -127,7 +134,7 @@ describe('the instruction after a resolve', () => {
 
       const instruction = refundInstruction(step, refund, { order: anOrder(money), refunds });
 
-      assert.match(String(instruction), expected);
+      assertInstruction(instruction, expected);
     });
   }
 });

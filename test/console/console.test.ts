@@ -296,7 +296,7 @@ describe('support console', function () {
     await open(orderId);
     await press('Refund');
     await press('Refund $45.00');
-    await moneyIs('Charged $45.00, refund of $45.00 pending');
+    await moneyIs('Charged $45.00, refund of $45.00 stuck');
 
     await page.getByRole('link', { name: /^Needs an operator [1-9]/ }).click();
     await sees(rows(), orderId.slice(-8), 'Refund of $45.00');
@@ -385,7 +385,7 @@ describe('support console', function () {
     await open(orderId);
 
     await moneyIs('Charged $45.00, refunded $10.00, dispute of $35.00 (needs_response)');
-    await sees(main(), 'Refund of $10.00 made at the provider', 'Do not refund');
+    await sees(main(), 'Refund of $10.00 made at the provider', 'Do not return that amount');
     assert.equal(await button('Refund').count(), 0);
     await takeScreenshot(page, 'dispute');
   });
@@ -407,7 +407,7 @@ describe('support console', function () {
     await dialog().getByLabel('Reason').fill('bank transfer');
     await page.keyboard.press('Enter');
 
-    await moneyIs('Charged $45.00, refunded $5.00, $40.00 settled by an operator');
+    await moneyIs('Charged $45.00, refunded $5.00, refund of $40.00 left to an operator');
   });
 
   it('lists an overdue order, and says what to do', async () => {
@@ -459,7 +459,7 @@ describe('support console', function () {
     await page.keyboard.type('refunded by bank transfer');
     await page.keyboard.press('Enter');
 
-    await moneyIs('$45.00 settled by an operator');
+    await moneyIs('Charged $45.00, refund left to an operator');
     assert.ok(await hasFocus(page.getByRole('heading', { level: 1 })));
     await until(async () => (await read(orderId)).reason === 'resolved-by-operator');
   });

@@ -79,8 +79,7 @@ describe('the console of a shop with a review', function () {
     await page.getByRole('dialog').getByLabel('Reason').fill('closed card');
     await page.keyboard.press('Enter');
 
-    const instruction =
-      'Pay $45.00 now, outside the provider. Only the operator who resolved it pays';
+    const instruction = 'Pay $45.00 now, outside the provider, unless someone already has';
     await sees(page.locator('.instruction'), instruction);
     await sees(page.locator('h1 .badge'), 'Rejected');
     assert.equal(await page.locator('.instruction, .stuck').count(), 1);

@@ -85,7 +85,7 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
   '$45.00 resolved by an operator, outcome unknown: check the provider': [
     order('cancelled', 'done', 'resolved', { outcomeUnknown: true }),
   ],
-  '$45.00 settled by an operator': [order('cancelled', 'done', 'resolved')],
+  'Charged $45.00, refund left to an operator': [order('cancelled', 'done', 'resolved')],
 };
 
 describe('the money statement', () => {
@@ -95,7 +95,10 @@ describe('the money statement', () => {
     });
   }
 
-  for (const state of ['done', 'resolved'] as const) {
+  for (const [state, statement] of [
+    ['done', 'Refunded $45.00'],
+    ['resolved', 'Charged $45.00, refund of $45.00 left to an operator'],
+  ] as const) {
     it(`counts a refund once if it is ${state} and its restock is open`, () => {
       const refunds = [
         { status: 'pending', amount: 4500, steps: [{ name: 'refund', state }] },
@@ -107,7 +110,7 @@ describe('the money statement', () => {
       );
       // The order may have been read before the money left, or after.
       for (const amountRefunded of [0, 4500]) {
-        assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), 'Refunded $45.00');
+        assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), statement);
       }
     });
   }

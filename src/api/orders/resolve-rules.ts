@@ -62,8 +62,8 @@ export function whyNotCompensation({ order, isStale }: PaymentRead): string | un
   const isHeld =
     heldAt(order, { view, paidOutside: true }) > 0 &&
     (view !== null || !isOnlyHeld(order.steps ?? []));
-  // What a lost dispute has left is certain to be owed.
-  const dispute = isHeld && view?.dispute?.status === 'lost' ? null : view?.dispute;
+  // What a dispute has left is owed, however the dispute ends.
+  const dispute = isHeld ? null : view?.dispute;
   const nothingHeld = isStale ? HOLDINGS_UNKNOWN : 'The provider holds no money of this order.';
   return (
     paymentWarning(view?.providerRefunds ?? [], dispute, order.input.currency) ??

@@ -14,7 +14,7 @@ import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { isFinal } from '../../saga/model/index.js';
 
 const PAY_IF_RESOLVED =
-  'Wait until the step is no longer stuck. If it is then resolved, return that money by other means.';
+  'Wait until the step is no longer stuck. If it is then resolved, return that money by other means, unless someone already has.';
 
 const NOT_WHILE_STUCK = 'Pay nothing while the step is stuck, or if the service still pays it.';
 
@@ -37,7 +37,7 @@ export function compensationWarning(order: OrderRow): string | undefined {
   const { view } = payment;
   const held = status === 'cancelled' ? money.amountKept : heldAt(order, { view });
   const amount = formatMoney(held, input.currency);
-  const rest = `The provider still holds ${amount}. ${status === 'cancelled' ? 'Return that money by other means.' : PAY_IF_RESOLVED}`;
+  const rest = `The provider still holds ${amount}. ${status === 'cancelled' ? 'Return that money by other means, unless someone already has.' : PAY_IF_RESOLVED}`;
   const warning = paymentWarning(view.providerRefunds, view.dispute, input.currency);
   if (warning !== undefined) return held > 0 ? `${warning} ${rest}` : warning;
   if (status === 'cancelled') return undefined;

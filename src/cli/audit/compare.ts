@@ -21,6 +21,7 @@ import type { AuditedOrders } from './orders.js';
 import type { Read } from './patient-reader.js';
 import { amountsOfListed } from './payments.js';
 import type { Payment } from './payments.js';
+import { unpaidResolves } from './unpaid-resolves.js';
 
 /** Leaves most of a service's 20 database connections to checkout. */
 const CONCURRENCY = 6;
@@ -126,10 +127,11 @@ function findingOf(evidence: Evidence, listed: Payment | undefined): Finding {
       `its payment cannot be read: ${charge.error}`,
     ]);
   }
-  return withListed(
-    findingFor(order, charge.paymentId, amountsOf(evidence), contradictionsIn(evidence)),
-    listed,
-  );
+  const amounts = amountsOf(evidence);
+  // A ledger may lack the refunds from the provider's dashboard.
+  const atProvider = charge.view === undefined && listed ? amountsOfListed(listed) : amounts;
+  const differences = [...contradictionsIn(evidence), ...unpaidResolves(evidence, atProvider)];
+  return withListed(findingFor(order, charge.paymentId, amounts, differences), listed);
 }
 
 /** The service keeps a refund that the provider no longer lists. @param before the order as it was before the list was read. */

@@ -19,7 +19,7 @@ import { toOwnRefund } from '../../orders/store/refund-rows.js';
 import { entriesOf, totalOf as totalInLedger } from './evidence.js';
 import type { Evidence } from './evidence.js';
 
-interface Resolved extends Cover {
+export interface Resolved extends Cover {
   /** Such as "the refund REF-…". */
   readonly name: string;
   /** The provider's refunds that our own call has made, or that may have replaced it. */
@@ -30,15 +30,10 @@ interface Resolved extends Cover {
   readonly hasCall: boolean;
 }
 
-const ASK = 'ask its operator whether they have paid';
+export const ASK = 'ask its operator whether they have paid';
 
 export function returnContradictions(evidence: Evidence): readonly string[] {
-  const { order, charge } = evidence;
-  const read = charge.view && {
-    view: { ...charge.view, version: Infinity },
-    followsCompensation: true,
-  };
-  const record = read ? withView(order.payment, read, new Date()) : null;
+  const record = currentRecord(evidence);
   const all = resolvedOf(evidence, record);
   if (record === null) return excessByLedger(evidence, all);
   return [
@@ -49,7 +44,14 @@ export function returnContradictions(evidence: Evidence): readonly string[] {
   ];
 }
 
-function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null): Resolved[] {
+/** What the order would store after a read of its payment now. Null if the service reports no view. */
+export function currentRecord({ order, charge }: Evidence): PaymentRecord | null {
+  if (charge.view === undefined) return null;
+  const view = { ...charge.view, version: Infinity };
+  return withView(order.payment, { view, followsCompensation: true }, new Date());
+}
+
+export function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null): Resolved[] {
   const own = refunds.map(toOwnRefund);
   const covers = coversOf(order, own, record);
   const ofRefund = (refund: OwnRefund): Resolved[] => {

@@ -11,7 +11,7 @@ import {
   stateOf,
   STATUS_WORDS,
 } from '../../client/order.js';
-import { moneyStatement } from '../../domain/money-statement.js';
+import { knownRefunded, moneyStatement } from '../../domain/money-statement.js';
 import type { NextAction } from '../../domain/payment.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.js';
 import { waitingStepOf } from '../../orders/steps.js';
@@ -46,7 +46,7 @@ export function orderLines(
 ): readonly string[] {
   const reason = order.reason === null ? '' : `, ${plain(order.reason)}`;
   const sections = [
-    table(factsOf(order)),
+    table(factsOf(order, refunds)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
@@ -61,15 +61,19 @@ export function orderLines(
   ];
 }
 
-function factsOf(order: OrderDocument): readonly (readonly string[])[] {
-  const { amountRefunded, currency, failure, metadata, cancelRequest, dispute } = order;
+function factsOf(
+  order: OrderDocument,
+  refunds: readonly RefundDocument[],
+): readonly (readonly string[])[] {
+  const refunded = knownRefunded(order, refunds);
+  const { currency, failure, metadata, cancelRequest, dispute } = order;
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
   const why = cancelRequest?.cause ? `, because ${causeText(cancelRequest.cause)}` : '';
   const facts: readonly (readonly [string, string | null | undefined])[] = [
     ['needs an operator', order.attention.join(', ')],
     ['amount', money(order.amount, currency)],
-    ['refunded', amountRefunded > 0 ? money(amountRefunded, currency) : null],
+    ['refunded', refunded > 0 ? money(refunded, currency) : null],
     [
       'dispute',
       dispute &&

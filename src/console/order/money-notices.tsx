@@ -13,7 +13,7 @@ export function DisputeNotice({ order: { dispute, currency } }: { readonly order
     <div class={rulesOutRefunds(dispute) ? 'card stuck' : 'card'}>
       <h2>Dispute of {formatMoney(dispute.amount, currency)}</h2>
       <p>{[dispute.status, dispute.reason ?? []].flat().map(reasonText).join(' · ')}</p>
-      <p>{disputeAdvice(dispute)}</p>
+      <p>{disputeAdvice(dispute, currency)}</p>
       <Folded>Dispute ID: {dispute.id}</Folded>
     </div>
   );

@@ -89,7 +89,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           </p>
           <h1 ref={heading} tabIndex={-1}>
             {formatMoney(order.amount, order.currency)} <span class="quiet">{order.currency}</span>{' '}
-            <Status order={order} />
+            <Status order={order} refunds={refunds} />
           </h1>
           <p class="money">{moneyStatement(order, refunds)}</p>
           <Expiry order={order} />

@@ -72,9 +72,9 @@ function WayField() {
 
 function consequenceOf({ isKept, hasFailed, paysBoth }: Stuck, action: Action): string {
   if (hasFailed)
-    return 'This moves no money, and you cannot reverse it. The amount then counts as refunded, so return it outside the provider, such as by bank transfer.';
+    return 'This moves no money, and you cannot reverse it. The amount then counts as refunded, so return it outside the provider, unless someone already has.';
   if (isKept)
-    return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means.';
+    return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means, unless someone already has.';
   if (action === 'retry') {
     if (paysBoth) return RETRY_PAYS_BOTH;
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
