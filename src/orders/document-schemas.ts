@@ -37,7 +37,7 @@ const intervention = Type.Object({
   paymentUnread: Type.Optional(
     Type.Boolean({
       description:
-        'True on a resolve at which the payment could not be read. Look for refunds and disputes at the provider before you pay.',
+        'True on a resolve at which the payment could not be read, which is always so without the capability `changes`. Look for refunds and disputes at the provider before you pay.',
     }),
   ),
 });
@@ -111,11 +111,15 @@ export const REJECTION_FIELDS = {
 export const NextActionSchema = Type.Unsafe<NextAction>(
   Type.Object(
     {
-      type: oneOf(['redirect', 'client_secret'], 'Which of the other two fields is set.'),
+      type: oneOf(
+        ['redirect', 'client_secret'],
+        'A `redirect` has `url`, and a `client_secret` has `clientSecret`.',
+      ),
       url: Type.Optional(Type.String({ description: 'The page to send the customer to.' })),
       clientSecret: Type.Optional(
         Type.String({
-          description: 'Pass this to the provider’s browser library, such as Stripe.js.',
+          description:
+            'Pass this to the provider’s browser library, such as Stripe.js. A `redirect` for Alipay, Cash App Pay or Swish has it too.',
         }),
       ),
     },

@@ -6,6 +6,7 @@ import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-service
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { freeEventsAt } from '../../src/saga/client/temporal/wakes.js';
 import { command } from '../cli/command.js';
+import { stackOf } from '../support/launched-stack.js';
 import { ended } from '../support/money.js';
 import { loseRows } from '../support/records.js';
 import { startStack, stopStack } from '../support/stack.js';
@@ -336,6 +337,35 @@ describe('an order that waits', () => {
     });
   }
 
+  it('does not take 200 pending_review for an approval', async () => {
+    await placeInReview({ api: otherApi });
+
+    await decide('waits with 200');
+
+    await until(async () => {
+      assert.equal((await read()).status, 'processing');
+      return /Return 202/.test((await stepOf('custom#points')).lastError ?? '');
+    });
+    await decide('rejects');
+    assert.deepEqual([await ended(stack, id), stripe.moneyOf(id).charged], ['cancelled', 0]);
+  });
+
+  it('has a wallet’s client secret beside its redirect, which only the shop gets', async () => {
+    await place({}, { paymentMethod: 'pm_alipay', returnUrl: 'https://shop.example/' });
+    await until(async () => (await read()).nextAction !== null);
+
+    const { client_secret: clientSecret } = stripe.intentOf(id);
+    const url = `${stripe.url}/authenticate/${intent()}`;
+    assert.deepEqual((await read()).nextAction, { type: 'redirect', url, clientSecret });
+    const shown = [
+      (await stack.get(`/orders/${id}`, 'ops-token')).text,
+      (await cli(['status', id])).out,
+      (await cli(['explain', id, '--json'])).out,
+    ];
+    assert.ok(shown.every((text) => text.includes(id) && !text.includes(clientSecret)));
+    await stack.send(`/orders/${id}/cancel`);
+  });
+
   it('stops its history from growing with wakes', async () => {
     await placeInReview();
     const handle = stack.temporal.workflow.getHandle((await read()).sagaId);
@@ -406,6 +436,16 @@ describe('an order that waits', () => {
 
     await until(async () => (await read()).amountCaptured === 2_000);
     assert.match((await cli(['status', id])).out, /Charged \$20.00 of \$30.00 at the provider\n/);
+    const { env } = await stackOf(stack.env['DATA_DIR']!);
+    const notified = await fetch(`${otherApi}/payment-notifications`, {
+      method: 'POST',
+      headers: {
+        authorization: `Bearer ${env['PAYMENT_TOKEN']!}`,
+        'content-type': 'application/json',
+      },
+      body: JSON.stringify({ orderId: id }),
+    });
+    assert.equal(notified.status, 204);
     await stack.send(`/orders/${id}/cancel`);
   });
 

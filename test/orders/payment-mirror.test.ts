@@ -11,6 +11,7 @@ import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.js';
 import type { PaymentUpdateDependencies } from '../../src/orders/mirror/payment-updates.js';
 import { refundDocuments } from '../../src/orders/refund-documents.js';
+import { createOrderPeriods } from '../../src/orders/store/order-periods.js';
 import type { OrderRow } from '../../src/orders/store/order-rows.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
@@ -151,7 +152,8 @@ describe('the payment mirror of an order of ¥1,000', () => {
       const id = await order();
       const status = state === 'stuck' ? 'needs_attention' : 'processing';
       const refundKey = `${await refund(id, refundIn(state, status))}:refund`;
-      assert.equal((await read(id)).statement, 'Charged ¥1,000, refund of ¥300 pending');
+      const word = state === 'stuck' ? 'stuck' : 'pending';
+      assert.equal((await read(id)).statement, `Charged ¥1,000, refund of ¥300 ${word}`);
 
       await show(id, [reported(300, { refundKey })]);
 
@@ -273,7 +275,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
       ['succeeded', 'failed', 'succeeded'],
     );
     assert.doesNotMatch(JSON.stringify(sent), /terms/);
-    assert.equal((await read(id)).statement, 'Charged ¥1,000, refunded ¥300');
+    assert.equal((await read(id)).statement, 'Charged ¥1,000, refund of ¥300 left to an operator');
   });
 
   describe('the guard against a duplicate', () => {
@@ -387,7 +389,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
         [accepted.sort(), attention, remainder, amountRefunded],
         [[false, true], [], 0, 0],
       );
-      assert.equal(statement, 'Charged ¥1,000, ¥1,000 settled by an operator');
+      assert.equal(statement, 'Charged ¥1,000, refund of ¥1,000 left to an operator');
       assert.equal(steps[0]?.interventions?.[0]?.why, BY.why);
     });
 
@@ -489,7 +491,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
       }
       return tried.sort();
     }
-    const makeDue = () => update('payment_reads', 'due_at = now()');
+    const makeDue = () => update('payment_reads', `due_at = now() where due_at < 'infinity'`);
 
     it('reads every page, and comes back to a payment that it could not read', async () => {
       const ids = [await order(), await order(), await order()].sort();
@@ -557,6 +559,59 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
       assert.equal((await read(id)).amountRefunded, 200);
     });
+
+    for (const [failureCode, isLasting] of [
+      ['payment_unknown', true],
+      ['payment_unreadable', true],
+      [undefined, false],
+    ] as const) {
+      it(`${isLasting ? 'reports' : 'repeats'} a read that fails with ${failureCode ?? 'no code'}`, async () => {
+        const id = await order({ created_at: new Date(0) });
+        // Its stored view is outdated, which asks for a read in each round.
+        await refund(id, refundIn('running', 'processing'));
+        await show(id, [reported(1)]);
+        await update('order_refunds', `status = 'confirmed', decision = 'keep'`);
+        let reads = 0;
+        const server = await startServer((request, response) => {
+          if (request.url!.startsWith('/changes'))
+            return response.end(JSON.stringify({ changes: [], cursor: '0', hasMore: false }));
+          reads += 1;
+          return response.writeHead(503).end(JSON.stringify({ failureCode }));
+        });
+        const payment = { url: server.url };
+        const dependencies = { payment, mirror, hasChanges: true, logger: LOGGER };
+        const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
+        const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
+
+        try {
+          for (let round = 0; round < 3; round += 1) {
+            await readChangesOnce(given, new AbortController().signal);
+            await makeDue();
+          }
+        } finally {
+          server.close();
+        }
+
+        assert.equal(reads, isLasting ? 1 : 3);
+        await update('payment_reads', `created_at = now() - interval '2 days'`);
+        const reader = createOrderReader(database.pool, LIMITS);
+        const period = {
+          from: new Date(1),
+          to: new Date(Date.now() - 86_400_000),
+          tenant: undefined,
+        };
+        const audited = await createOrderPeriods(database.pool, LIMITS).changed(
+          period,
+          undefined,
+          9,
+        );
+        const listed = isLasting ? [id] : [];
+        assert.equal((await reader.mirrorHealth()).lagSeconds < 900, isLasting);
+        assert.deepEqual([await reader.withUnreadablePayment(7), audited], [listed, listed]);
+        await show(id, []);
+        assert.deepEqual(await reader.withUnreadablePayment(7), []);
+      });
+    }
 
     it('comes back to an order that it could not wake', async () => {
       const id = await order({ status: 'processing', decision: null });

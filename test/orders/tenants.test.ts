@@ -142,6 +142,7 @@ const INTRUSIONS: {
     countByStatus: () => Promise.resolve(),
     countByAttention: () => Promise.resolve(),
     plannedSteps: () => Promise.resolve(),
+    withUnreadablePayment: () => Promise.resolve(),
     mirrorHealth: () => Promise.resolve(),
   },
   changes: {
@@ -229,6 +230,7 @@ const OF_ALL_TENANTS = [
   'countByStatus',
   'countByAttention',
   'plannedSteps',
+  'withUnreadablePayment',
   'mirrorHealth',
   'withoutRow',
   'comparedUntil',
@@ -359,6 +361,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.orders.countByStatus();
     await stores.orders.countByAttention();
     await stores.orders.plannedSteps();
+    await stores.orders.withUnreadablePayment(7);
     await stores.orders.mirrorHealth();
     const payments = createPaymentStore(recording(database.pool, executed), LIMITS);
     await payments.requestOutdated();

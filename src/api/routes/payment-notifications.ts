@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import { isOrderId } from '../../domain/order-id.js';
 import { isPastPayment } from '../../orders/steps.js';
-import { orderIdOfObject } from '../../platform/downstream/charges.js';
+import { isLastingFailure, orderIdOfObject } from '../../platform/downstream/charges.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
@@ -80,7 +80,7 @@ async function orderIdOfEvent({ config }: RouteContext, event: Body): Promise<un
     return named;
   if (named !== undefined && !config.payments.capabilities.includes('changes')) return named;
   const found = await orderIdOfObject(config.payment, id).catch((error: unknown) => {
-    throw deferred(error);
+    if (!isLastingFailure(error)) throw deferred(error);
   });
   return found ?? named;
 }

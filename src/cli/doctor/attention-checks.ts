@@ -7,6 +7,9 @@ import { readOrders } from './orders-database.js';
 /** As in the alert PaymentSweepBehind. */
 const MAX_FEED_LAG_SECONDS = 900;
 
+/** Such a payment may never become readable, so its warning must end by itself. */
+const UNREADABLE_DAYS = 7;
+
 const NONE = ok('none needs an operator');
 
 /** Reports the orders and the stuck refunds that need an operator. */
@@ -24,19 +27,31 @@ export function attentionChecks(config: Config): readonly Promise<Check>[] {
     ),
   );
   if (databaseUrl === undefined || !config.payments.capabilities.includes('changes')) return checks;
-  const feed = check('payment sweep', 'See "schema of orders".', async () =>
-    ofFeed((await readOrders(config, (reader) => reader.mirrorHealth())).lagSeconds),
+  const feed = check('payment sweep', 'See "schema of orders".', () =>
+    readOrders(config, async (reader) =>
+      ofFeed(
+        (await reader.mirrorHealth()).lagSeconds,
+        await reader.withUnreadablePayment(UNREADABLE_DAYS),
+      ),
+    ),
   );
   return [...checks, feed];
 }
 
-const ofFeed = (lagSeconds: number): Result =>
-  lagSeconds <= MAX_FEED_LAG_SECONDS
-    ? ok('orders follow the changes at the payment service')
-    : warn(
-        `${Math.round(lagSeconds / 60)} minutes behind, so orders may miss refunds and disputes`,
-        'Check that a worker runs with "changes" in PAYMENT_CAPABILITIES, and see its log for why it cannot read the payment service.',
-      );
+function ofFeed(lagSeconds: number, unreadable: readonly string[]): Result {
+  if (lagSeconds > MAX_FEED_LAG_SECONDS) {
+    return warn(
+      `${Math.round(lagSeconds / 60)} minutes behind, so orders may miss refunds and disputes`,
+      'Check that a worker runs with "changes" in PAYMENT_CAPABILITIES, and see its log for why it cannot read the payment service.',
+    );
+  }
+  const [newest] = unreadable;
+  if (newest === undefined) return ok('orders follow the changes at the payment service');
+  return warn(
+    `orders that miss refunds and disputes, because their payment cannot be read: ${unreadable.length}, such as ${newest}`,
+    `An "audit" of the last ${UNREADABLE_DAYS} days lists them with the cause. See docs/operations.md#an-unreadable-payment.`,
+  );
+}
 
 function ofOrders(counts: readonly AttentionCount[]): Result {
   if (counts.length === 0) return NONE;

@@ -44,6 +44,7 @@ export function createPaymentMirror(
      */
     async add(before: MirrorState, view: PaymentView): Promise<OrderRow> {
       const { tenant, id: orderId, status, payment } = before.order;
+      await store.markReadable(orderId);
       if (status === 'confirmed' && payment === null && isUntouched(view)) return before.order;
       const read = { view, followsCompensation: hasCompensationEnded(before.order) };
       const failedLater: RefundRow[] = [];

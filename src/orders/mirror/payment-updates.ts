@@ -4,7 +4,7 @@ import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { NextAction } from '../../domain/payment.js';
 import { followsOwnCall, termsOf } from '../../domain/resolve-terms.js';
 import type { Service } from '../../platform/config.js';
-import { ReadFailed } from '../../platform/downstream/charges.js';
+import { isLastingFailure, ReadFailed } from '../../platform/downstream/charges.js';
 import { isSettled } from '../../saga/model/index.js';
 import type { SagaRef } from '../../saga/model/index.js';
 import type { Orders } from '../bind-orders.js';
@@ -31,7 +31,7 @@ export interface PaymentUpdateDependencies {
 
 export interface PaymentRead {
   readonly order: OrderRow;
-  /** The read has failed, so the order has its last view. */
+  /** The read has failed, or the service reports no view. So the order may lack a refund or a dispute. */
   readonly isStale: boolean;
 }
 
@@ -82,6 +82,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
         await wakeCompensation(current);
         return (await refreshRefunds(order, failed)) && isWoken;
       } catch (err) {
+        if (isLastingFailure(err)) return isWoken;
         logger.warn({ err, orderId: order.id }, 'could not read a payment after a notification');
         return false;
       }
@@ -99,11 +100,13 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
 
   /** Neither a refund nor a resolve waits for a payment that cannot be read, so a worker repeats a read that fails. */
   async function tryRead(order: OrderRow): Promise<PaymentRead> {
+    if (!hasChanges) return { order, isStale: true };
     try {
-      return { order: hasChanges ? (await read(order)).current : order, isStale: false };
+      const { current, failed } = await read(order);
+      return { order: current, isStale: failed !== undefined };
     } catch (err) {
       logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
-      await mirror.store.requestRead(order.id);
+      if (!isLastingFailure(err)) await mirror.store.requestRead(order.id);
       const partialCapture = partialCaptureOf(err) ?? order.partialCapture;
       return { order: { ...order, partialCapture }, isStale: true };
     }
@@ -116,6 +119,13 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     const charge = await readPayment(payment, order).catch(async (err: unknown) => {
       const capture = partialCaptureOf(err);
       if (capture !== undefined) await mirror.store.savePartialCapture(order.id, capture);
+      if (isLastingFailure(err)) {
+        logger.error(
+          { err, orderId: order.id },
+          'a payment is unreadable; check it at the provider',
+        );
+        if (hasChanges) await mirror.store.markUnreadable(order.id);
+      }
       throw err;
     });
     const view = before && charge?.view();

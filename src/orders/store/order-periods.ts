@@ -4,6 +4,7 @@ import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import { orderColumns, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
+import { NEVER_DUE } from './payments.js';
 
 export interface PeriodFilter {
   readonly from: Date;
@@ -30,7 +31,7 @@ export function createOrderPeriods(pool: pg.Pool, limits: Limits) {
       );
     },
 
-    /** The IDs of the earlier orders that were refunded, disputed or resolved in the period, in descending order. */
+    /** The IDs of the earlier orders that were refunded, disputed, resolved or found unreadable in the period, in descending order. */
     async changed(
       { from, to, tenant, alsoChanged = [] }: PeriodFilter,
       before: string | undefined,
@@ -59,8 +60,8 @@ export function createOrderPeriods(pool: pg.Pool, limits: Limits) {
   };
 }
 
-const FEED_POSITION =
-  'select cursor, array(select distinct order_id from payment_reads) as unread from payment_feed';
+const FEED_POSITION = `
+  select cursor, array(select distinct order_id from payment_reads where due_at < ${NEVER_DUE}) as unread from payment_feed`;
 
 const WITH_REFUNDS =
   'select distinct tenant, order_id as id from order_refunds where order_id = any($1)';
@@ -93,6 +94,8 @@ const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
   select order_id from (${FAILED_REFUNDS}) as failed,
     jsonb_array_elements((select settled_refunds from orders o where o.order_id = failed.order_id)) as settled
   where ${inPeriod(`settled ->> 'at'`)}
+  union
+  select order_id from payment_reads where due_at = ${NEVER_DUE} and ${inPeriod('created_at')}
   union
   select unnest($4::text[]))`;
 

@@ -6,6 +6,7 @@ import type { Columns } from '../../saga/postgres/index.js';
 import { attentionCases, interval, isWaitingRow, MONEY_KEPT, orderWaitMs } from './attention.js';
 import { orderColumns, REQUEST_COLUMNS, toOrderRequest, toOrderRow } from './order-rows.js';
 import type { OrderRequest, OrderRow } from './order-rows.js';
+import { NEVER_DUE } from './payments.js';
 
 export interface OpenOrderCount {
   readonly status: SagaStatus;
@@ -51,6 +52,9 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
     /** The names of the steps that the open orders of all tenants were placed with. */
     plannedSteps: async (): Promise<readonly string[]> =>
       (await pool.query<{ step: string }>(PLANNED_STEPS)).rows.map(({ step }) => step),
+    /** The orders whose payment a recent read has found unreadable. A partial capture shows on its order instead. */
+    withUnreadablePayment: async (days: number): Promise<readonly string[]> =>
+      (await pool.query<{ id: string }>(UNREADABLE, [days])).rows.map(({ id }) => id),
     mirrorHealth: async (): Promise<MirrorHealth> =>
       (await pool.query<MirrorHealth>(MIRROR_HEALTH)).rows[0] ?? { kept: {}, lagSeconds: 0 },
   };
@@ -69,11 +73,16 @@ export async function readOrderRequest(
 const PLANNED_STEPS = `
   select distinct unnest(plan) as step from orders where status not in ('confirmed', 'cancelled') order by 1`;
 
+const UNREADABLE = `
+  select distinct order_id as id from payment_reads d join orders o using (order_id)
+  where d.due_at = ${NEVER_DUE} and d.created_at > now() - $1 * interval '1 day' and o.captured_minor is null
+  order by 1 desc`;
+
 const MIRROR_HEALTH = `
   select (select coalesce(jsonb_object_agg(currency, total), '{}')
       from (select currency, sum(amount_minor) as total from ${MONEY_KEPT} group by currency) totals) as kept,
     extract(epoch from now() - least(f.read_at,
-      (select min(d.created_at) from payment_reads d join orders using (order_id))))::float8 as "lagSeconds"
+      (select min(d.created_at) from payment_reads d join orders using (order_id) where d.due_at < ${NEVER_DUE})))::float8 as "lagSeconds"
   from payment_feed f`;
 
 const countByAttention = (limits: Limits): string => `

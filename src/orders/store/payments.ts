@@ -34,6 +34,9 @@ export interface DueRead {
   readonly ageSeconds: number;
 }
 
+/** The `due_at` of a row in `payment_reads` that only marks its payment as unreadable. */
+export const NEVER_DUE = `'infinity'`;
+
 export type PaymentStore = ReturnType<typeof createPaymentStore>;
 
 export function createPaymentStore(pool: pg.Pool, limits: Limits) {
@@ -89,6 +92,15 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       await pool.query('insert into payment_reads (order_id) values ($1)', [orderId]);
     },
 
+    /** Notes a lasting failure for `doctor` and `audit`. It also keeps `requestOutdated` from asking in every round. */
+    async markUnreadable(orderId: string): Promise<void> {
+      await pool.query(MARK_UNREADABLE, [orderId]);
+    },
+
+    async markReadable(orderId: string): Promise<void> {
+      await pool.query(MARK_READABLE, [orderId]);
+    },
+
     cursor: async (): Promise<string | null> =>
       (await pool.query<{ cursor: string | null }>('select cursor from payment_feed')).rows[0]
         ?.cursor ?? null,
@@ -134,6 +146,12 @@ const REQUEST_CANCEL = `
 const SAVE_PARTIAL_CAPTURE = `
   update orders set captured_minor = $2
   where order_id = $1 and currency = $3 and status <> 'confirmed' and captured_minor is distinct from $2`;
+
+const MARK_READABLE = `delete from payment_reads where order_id = $1 and due_at = ${NEVER_DUE}`;
+
+/** The new row outlives `FINISH` of the read that has failed. */
+const MARK_UNREADABLE = `
+  with earlier as (${MARK_READABLE}) insert into payment_reads (order_id, due_at) values ($1, ${NEVER_DUE})`;
 
 const ADD_EVENT = 'select webhook_add_event($1, $2, $3, $4, null, $5)';
 

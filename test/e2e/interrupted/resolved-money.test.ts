@@ -93,6 +93,17 @@ describe('the money of an order of 3000 after a person steps in', () => {
     if (says) assert.match(out, says);
   }
 
+  const statusText = async () => (await cli('status', orderId, '--operator')).out;
+
+  async function auditDifferences(): Promise<string> {
+    const { out } = await cli('audit', '--from', (await order()).createdAt);
+    assert.match(out, /Orders: [1-9]/);
+    return out
+      .split('\n')
+      .filter((line) => line.includes(orderId))
+      .join('\n');
+  }
+
   async function assertOwedAgain(): Promise<void> {
     await untilRefund('failed');
     assert.deepEqual([(await order()).amountRefunded, await refundable()], [0, 3_000]);
@@ -124,6 +135,37 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await untilRefund('failed');
       assert.deepEqual([(await order()).amountRefunded, await refundable()], [0, 3_000]);
       await assertExplained(/its call has also made the refund .*failed/);
+      await resolve(OUTSIDE);
+      assert.match(
+        await statusText(),
+        /Ask the operator of the earlier resolve what they have paid/,
+      );
+    });
+
+    it('neither shows nor audits a resolve as paid until the provider has its refund', async () => {
+      await stickRefund();
+      assert.match(await statusText(), /Charged \$30.00, refund of \$10.00 stuck\n/);
+
+      await resolve();
+
+      assert.match(await statusText(), /Charged \$30.00, refund of \$10.00 left to an operator\n/);
+      assert.doesNotMatch(await statusText(), /refunded +\$/);
+      assert.match(await auditDifferences(), /REF-.* shows no refund of its \$10.00/);
+      await atProvider('refunds', { amount: 1_000 });
+      await until(async () => (await statusText()).includes('Charged $30.00, refunded $10.00\n'));
+      assert.equal(await auditDifferences(), '');
+    });
+
+    it('asks what was paid during a partial dispute once the shop wins', async () => {
+      await stickRefund();
+      await atProvider('dispute', { amount: 500 });
+      await resolve();
+      assert.match(await statusText(), /Pay only what they are still owed/);
+
+      await atProvider('dispute', { status: 'won' });
+
+      await untilRefund('failed');
+      assert.match(await statusText(), /what they have paid during the dispute/);
     });
 
     it('follows the dispute that was open at the resolve', async () => {
@@ -443,7 +485,79 @@ describe('the money of an order of 3000 after a person steps in', () => {
     await assertExplained(/resolved before level 4 and counts as paid, but the provider’s refund/);
   });
 
+  describe('without the capability changes', () => {
+    let api: ReturnType<typeof apiClient>;
+    before(async () => {
+      const settings = {
+        PAYMENT_CAPABILITIES: 'pending,capture,refunds',
+        PAYMENT_EXTRA_CAPABILITIES: '',
+      };
+      api = apiClient(await stack.startApi(settings));
+    });
+
+    for (const [step, stick, body] of [
+      ['refund', () => stickRefund(), {}],
+      ['payment', () => place(SOLD_OUT, REJECTS), OUTSIDE],
+    ] as const) {
+      it(`says to look for refunds and disputes before a resolved ${step} is paid`, async () => {
+        await stick();
+
+        await api.send(`${path}/resolve`, {
+          token: 'ops-token',
+          body: { step, why: 'by hand', ...body },
+        });
+
+        await until(async () => (await order()).attention.length === 0);
+        assert.match(await statusText(), /Check the provider first: its refunds and disputes/);
+      });
+    }
+  });
+
   describe('that is sold out', () => {
+    it('asks for a payment outside only if nobody has made it', async () => {
+      await place(SOLD_OUT);
+      await atProvider('refund-result', FAILED);
+      await untilKept(3_000);
+
+      await resolve(OUTSIDE);
+
+      assert.match(
+        await statusText(),
+        /Pay \$30.00 now, outside the provider, unless someone already has: check/,
+      );
+      assert.equal(await auditDifferences(), '');
+    });
+
+    for (const what of ['refunds', 'dispute']) {
+      it(`is in the audit after a resolve, until the provider shows its ${what}`, async () => {
+        await place(SOLD_OUT, REJECTS);
+        await resolve();
+        assert.match(await auditDifferences(), /the payment .* shows no refund of its \$30.00/);
+
+        await atProvider(what, {});
+
+        assert.doesNotMatch(await auditDifferences(), /shows no refund/);
+      });
+    }
+
+    it('returns 2500 outside during a dispute of 500, and the 500 after a win', async () => {
+      await place(SOLD_OUT, REJECTS);
+      await atProvider('dispute', { amount: 500 });
+
+      await resolve(OUTSIDE);
+
+      assert.match(
+        await statusText(),
+        /Pay \$25.00 now, outside.*taken back \$5.00.*Do not return that amount/s,
+      );
+      await atProvider('dispute', { status: 'won' });
+      await untilKept(500);
+      await stack.payment.faults([]);
+      assert.equal((await requestRefund(500, 'wait=60')).status, 201);
+      await untilKept();
+      assert.equal(await auditDifferences(), '');
+    });
+
     it('keeps the money if a refund fails that was pending at a bare signal', async () => {
       await place({ ...SOLD_OUT, ...SLOW });
       await assertRefused(/is pending at the provider/);

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { OrderDocument } from '../../../src/orders/documents.js';
+import { createOrderReader } from '../../../src/orders/store/orders.js';
 import { ORDER } from '../../faults/orders.js';
 import { ended } from '../../support/money.js';
+import { LIMITS } from '../../support/orders.js';
 import { place } from '../../support/placed.js';
 import { unreplayable } from '../../support/replay.js';
 import { startStack, stopStack } from '../../support/stack.js';
@@ -19,6 +21,8 @@ for (const release of RELEASES.filter(({ level }) => level >= 5)) {
     let id: string;
 
     const read = async () => (await stack.get(`/orders/${id}`)).json as OrderDocument;
+    const lagSeconds = async () =>
+      (await createOrderReader(stack.ordersPool, LIMITS).mirrorHealth()).lagSeconds;
 
     before(async function () {
       this.timeout(BUILD_TIMEOUT_MS);
@@ -30,6 +34,7 @@ for (const release of RELEASES.filter(({ level }) => level >= 5)) {
         STRIPE_API_URL: stripe.url,
         ATTENTION_AFTER_SECONDS: '3',
         STEP_TIMEOUT_MS: '3000',
+        ORDER_DEFAULTS: 'on',
         SPLIT_ROLES: 'off',
       };
       stack = await startStack(settings, await releasedBuild(release));
@@ -43,12 +48,22 @@ for (const release of RELEASES.filter(({ level }) => level >= 5)) {
         const { status, amountCaptured } = await read();
         return status === 'needs_attention' && amountCaptured !== undefined;
       });
+      await stack.ordersPool.query(
+        `insert into payment_reads (order_id, created_at) values ($1, now() - interval '1 hour')`,
+        [id],
+      );
 
       await stack.upgrade();
     });
     after(async () => {
       await stopStack();
       await stripe.close();
+    });
+
+    it('no longer holds up the feed after its next read', async () => {
+      await stack.ordersPool.query('update payment_reads set due_at = now()');
+
+      await until(async () => (await lagSeconds()) < 900);
     });
 
     it('keeps its amount, and ends with a resolve', async () => {
