@@ -1,7 +1,7 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
 import { isAddedStep } from '../domain/added-steps.js';
 import type { Attention } from '../domain/attention.js';
-import { rulesOutRefunds } from '../domain/dispute.js';
+import { amountDisputed, rulesOutRefunds } from '../domain/dispute.js';
 import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
@@ -59,14 +59,26 @@ export const moneyAdvice = ({ amountKept, currency, dispute }: OrderMoney): read
   ...(dispute ? [disputeAdvice(dispute, currency)] : []),
 ];
 
-/** Undefined unless staff have captured a part of the hold, whose compensation is then stuck. */
-export const captureAdvice = (
+/** What to do about a stuck compensation whose payment is captured or disputed only in part. Undefined for any other. */
+export function partialPaymentAdvice(
   { name }: Pick<StepRecord, 'name'>,
-  { amountCaptured: amountCharged, currency }: OrderMoney,
-): string | undefined =>
-  name === 'payment' && amountCharged
-    ? partialCaptureAdvice({ amountCharged, currency }, false)
-    : undefined;
+  order: OrderMoney,
+): string | undefined {
+  const {
+    amount,
+    amountRefunded = 0,
+    amountPending = 0,
+    amountCaptured,
+    currency,
+    dispute,
+  } = order;
+  if (name !== 'payment') return undefined;
+  if (amountCaptured)
+    return partialCaptureAdvice({ amountCharged: amountCaptured, currency }, false);
+  const rest = amount - amountRefunded - amountDisputed(dispute);
+  if (!rulesOutRefunds(dispute) || rest <= 0 || amountPending > 0) return undefined;
+  return `The dispute rules out a refund, but leaves ${formatMoney(rest, currency)} owed. To return that, first resolve the payment as paid outside the provider.`;
+}
 
 /** Whether the refund waits for an operator because someone has refunded its amount at the provider. */
 export const mayBeDuplicate = ({

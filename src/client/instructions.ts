@@ -73,7 +73,7 @@ function paymentInstruction(
   // Only money that the provider has reported can be settled.
   const isSettled = amountSettled > ofRefunds;
   if (!isSettled && !isKnownCharged(order.steps))
-    return `Check the provider first: the payment is not known to have been charged. If it is pending or only held, cancel it there. If it is charged, and neither refunded nor disputed, pay ${amount}, ${UNLESS_PAID}.`;
+    return `Check the provider first: the payment is not known to have been charged. If it is pending or only held, cancel it there. If it is charged, pay what is neither refunded nor disputed of ${amount}, ${UNLESS_PAID}.`;
   if (!isSettled && step.outcomeUnknown) return checkProvider(amount);
   return payInstruction(amount, step, order);
 }
@@ -178,7 +178,7 @@ function payInstruction(
   const way = wayOf(step, order);
   const resolves = resolvesOf(step);
   if (resolves.at(-1)?.paymentUnread)
-    return `Check the provider first: its refunds and disputes could not be read at the resolve. If none has returned the money, pay ${amount} ${way}, ${UNLESS_PAID}.`;
+    return `Check the provider first: its refunds and disputes could not be read at the resolve. Subtract what they have returned of these ${amount}, and pay any rest ${way}, ${UNLESS_PAID}.`;
   if (resolves.length > 1)
     return `Ask the operator of the earlier resolve what they have paid. Pay the rest of ${amount} ${way}, ${UNLESS_PAID}.`;
   return `Pay ${amount} now, ${way}, ${UNLESS_PAID}: check your own records, and the provider's refunds and disputes. Only the operator who resolved it pays.`;
@@ -193,7 +193,7 @@ function wayOf(step: StepDocument, order: OrderDocument | undefined): string {
 }
 
 const checkProvider = (amount: string): string =>
-  `Check the provider first: a call may have refunded it. Once the payment service is healthy, look for such a refund, even a pending one, and for a dispute. If there is none, pay ${amount}, ${UNLESS_PAID}.`;
+  `Check the provider first: a call may have refunded it. Once the payment service is healthy, look for such a refund, even a pending one, and for a dispute. Subtract what they have returned of these ${amount}, and pay any rest, ${UNLESS_PAID}.`;
 
 const checkService = (service: string, act: string): string =>
   `Check ${service} first: a call may have taken effect. If none has once the service is healthy, ${act}.`;

@@ -16,7 +16,8 @@ export function supportStatus(
     return ['Disputed', 'bad'];
   if (status === 'confirmed') {
     if (amountRefunded === 0) return ['Paid', 'good'];
-    if (knownRefunded(order, refunds) < amountRefunded) return ['Refund by hand', 'calm'];
+    if (knownRefunded(order, refunds) < amountRefunded)
+      return ['Refund left to an operator', 'calm'];
     return [amountRefunded < amount ? 'Partly refunded' : 'Refunded', 'calm'];
   }
   // An order has its reason only once it has ended, and an operator's resolve replaces it.

@@ -1,6 +1,6 @@
 import type { SagaStatus, StepRecord } from '../saga/model/index.js';
 import { isAddedStep } from './added-steps.js';
-import { rulesOutRefunds } from './dispute.js';
+import { amountDisputed, rulesOutRefunds } from './dispute.js';
 import { isLive, totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
@@ -37,6 +37,8 @@ export interface RefundMoney {
   readonly warning?: string;
   readonly steps?: readonly Call[];
 }
+
+export type RefundState = Omit<RefundMoney, 'amount'>;
 
 /** What the forward steps did, before any compensation. */
 type Payment = 'charged' | 'authorized' | 'declined' | 'not started' | 'open';
@@ -219,7 +221,7 @@ export function isHold(steps: readonly Step[]): boolean {
 
 export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(steps) === 'charged';
 
-const callOf = ({ steps }: RefundMoney): Call | undefined =>
+const callOf = ({ steps }: RefundState): Call | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
 /** A refund stays pending while its restock is open, although the money has left. */
@@ -230,7 +232,7 @@ function isPaid(refund: RefundMoney): boolean {
 }
 
 /** Whether the provider shows a refund for it that has not failed. */
-const hasProviderRefund = ({ providerRefundId, failureCode }: RefundMoney): boolean =>
+const hasProviderRefund = ({ providerRefundId, failureCode }: RefundState): boolean =>
   providerRefundId !== undefined && !failureCode;
 
 function isStuck(refund: RefundMoney): boolean {
@@ -239,7 +241,7 @@ function isStuck(refund: RefundMoney): boolean {
 }
 
 /** Whether a resolve has made the refund an operator's job. The order cannot tell whether they have paid. */
-export const isLeftToOperator = (refund: RefundMoney): boolean =>
+export const isLeftToOperator = (refund: RefundState): boolean =>
   isLive(refund) && callOf(refund)?.state === 'resolved' && !hasProviderRefund(refund);
 
 function isInDoubt(refund: RefundMoney): boolean {
@@ -289,7 +291,9 @@ function refundTotals(
     amountRefunded - inDoubt - byOperator,
     Math.min(amountRefunded, certain),
   );
-  return { refunded, pending, byOperator, inDoubt };
+  const disputed = totalOf(refunds.filter((one) => isLeftToOperator(one) && one.warning));
+  const beyondDispute = Math.max(0, disputed - amountDisputed(order.dispute));
+  return { refunded, pending, byOperator: byOperator + beyondDispute, inDoubt };
 }
 
 /** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `amountPending` nor `dispute`, so the refunds supply what the order does not count. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import { moneyStatement } from '../../src/domain/money-statement.js';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
 import { documentOfRow } from '../../src/orders/documents.js';
@@ -612,6 +613,17 @@ describe('the payment mirror of an order of ¥1,000', () => {
         assert.deepEqual(await reader.withUnreadablePayment(7), []);
       });
     }
+
+    it('reads an unreadable payment again after the runbook’s statement', async () => {
+      const runbook = await readFile(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+      const id = await order();
+      await mirror.store.markUnreadable(id);
+      assert.deepEqual(await follow([]), []);
+
+      await database.pool.query(/^update payment_reads .*/m.exec(runbook)![0]);
+
+      assert.deepEqual(await follow([]), [id]);
+    });
 
     it('comes back to an order that it could not wake', async () => {
       const id = await order({ status: 'processing', decision: null });

@@ -27,7 +27,11 @@ describe('the adapter, with a provider that would refund a disputed payment,', (
     const dispute = () =>
       status === 'down'
         ? Promise.reject(new Error('down'))
-        : Promise.resolve({ id: 'dp_1', status, amount: 3_000, reason: 'fraudulent' });
+        : Promise.resolve(
+            status === 'hidden'
+              ? undefined
+              : { id: 'dp_1', status, amount: 3_000, reason: 'fraudulent' },
+          );
     const deps = { logger: SILENT, pool: database.pool, token: undefined, faults: false };
     app = buildAdapterApp(deps, { ...provider, dispute });
   });
@@ -58,6 +62,18 @@ describe('the adapter, with a provider that would refund a disputed payment,', (
       assert.deepEqual([(await compensate())['outcome'], await refunded()], ['refunded', [3_000]]);
     });
   }
+
+  it('goes by the stored dispute if it can no longer read disputes', async () => {
+    status = 'lost';
+    await compensate();
+
+    status = 'hidden';
+
+    assert.deepEqual(
+      [(await compensate())['failureCode'], await refunded()],
+      ['charge_disputed', []],
+    );
+  });
 
   it('fails a refund that comes after the dispute, and replays one from before', async () => {
     const refund = (key: string) => post(`/charges/${orderId}:pay/refunds`, key, { amount: 500 });

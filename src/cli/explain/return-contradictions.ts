@@ -22,6 +22,8 @@ import type { Evidence } from './evidence.js';
 export interface Resolved extends Cover {
   /** Such as "the refund REF-…". */
   readonly name: string;
+  /** Of the refund, or of the order. */
+  readonly requestedAt: Date;
   /** The provider's refunds that our own call has made, or that may have replaced it. */
   readonly related: readonly ReportedRefund[];
   /** Whether a later refund at the provider may repeat its money. */
@@ -65,6 +67,7 @@ export function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord |
       {
         ...cover,
         name: `the refund ${refund.id}`,
+        requestedAt: refund.createdAt,
         related,
         isRepeatable: isLive(refund),
         hasCall: true,
@@ -74,6 +77,7 @@ export function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord |
   const ofPayment = (cover: Cover, hasCall: boolean): Resolved => ({
     ...cover,
     name: 'the payment',
+    requestedAt: order.createdAt,
     related: hasCall
       ? (record?.view.providerRefunds ?? []).filter(({ refundKey }) => refundKey === null)
       : [],

@@ -1,4 +1,4 @@
-import { captureAdvice, moneyAdvice, overdueAdvice, whyStuck } from '../../client/advice.js';
+import { partialPaymentAdvice, moneyAdvice, overdueAdvice, whyStuck } from '../../client/advice.js';
 import { compensationInstruction, hasResolve } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
 import {
@@ -138,7 +138,7 @@ export const errorLines = ({
 export function compensationAdvice(step: StepDocument, facts: OrderFacts): string | undefined {
   if (step.compensationState !== 'stuck' || hasResolve(step))
     return compensationInstruction(step, facts);
-  return captureAdvice(step, facts.order) ?? whyStuck(step.name, step.compensationLastError);
+  return partialPaymentAdvice(step, facts.order) ?? whyStuck(step.name, step.compensationLastError);
 }
 
 function adviceLines(step: StepDocument, facts: OrderFacts): readonly string[] {

@@ -3,16 +3,22 @@ import { hasResolve, refundInstruction } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
 import { actionOf, actorOf, money } from '../../client/order.js';
 import { unitsInWords } from '../../domain/items.js';
+import { isLeftToOperator } from '../../domain/money-statement.js';
+import type { RefundState } from '../../domain/money-statement.js';
 import type { RefundDocument, StepDocument } from '../../orders/documents.js';
 import { plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 
 const COLOURS = { pending: 'cyan', succeeded: 'green', failed: 'red' } as const;
 
-export const paintedRefundStatus = (
+export function paintedRefundStatus(
   { paint }: Terminal,
-  { status, needsAttention }: Pick<RefundDocument, 'status' | 'needsAttention'>,
-): string => (needsAttention ? paint('red', 'needs an operator') : paint(COLOURS[status], status));
+  refund: RefundState & Pick<RefundDocument, 'needsAttention'>,
+): string {
+  if (refund.needsAttention) return paint('red', 'needs an operator');
+  if (isLeftToOperator(refund)) return paint('yellow', 'left to an operator');
+  return paint(COLOURS[refund.status], refund.status);
+}
 
 /**
  * One line for each refund, with its details indented below it.

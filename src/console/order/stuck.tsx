@@ -1,5 +1,10 @@
 /** What needs an operator on an order's page, and what they can do about it. */
-import { captureAdvice, mayBeDuplicate, overdueAdvice, whyStuck } from '../../client/advice.js';
+import {
+  partialPaymentAdvice,
+  mayBeDuplicate,
+  overdueAdvice,
+  whyStuck,
+} from '../../client/advice.js';
 import { hasResolve } from '../../client/instructions.js';
 import { paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
@@ -60,7 +65,7 @@ export function stuckCompensations(
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
       hasResolve: hasResolve(step),
-      warning: captureAdvice(step, order) ?? warning,
+      warning: partialPaymentAdvice(step, order) ?? warning,
     };
   });
 }

@@ -149,18 +149,30 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await resolve();
 
       assert.match(await statusText(), /Charged \$30.00, refund of \$10.00 left to an operator\n/);
-      assert.doesNotMatch(await statusText(), /refunded +\$/);
+      assert.doesNotMatch(await statusText(), /refunded +\$|succeeded/);
       assert.match(await auditDifferences(), /REF-.* shows no refund of its \$10.00/);
       await atProvider('refunds', { amount: 1_000 });
       await until(async () => (await statusText()).includes('Charged $30.00, refunded $10.00\n'));
       assert.equal(await auditDifferences(), '');
     });
 
+    it('is not unpaid in the audit once a dispute has returned its amount', async () => {
+      await stickRefund();
+      await resolve();
+
+      await atProvider('dispute', { amount: 1_000, status: 'lost' });
+
+      assert.doesNotMatch(await auditDifferences(), /shows no refund/);
+    });
+
     it('asks what was paid during a partial dispute once the shop wins', async () => {
       await stickRefund();
       await atProvider('dispute', { amount: 500 });
       await resolve();
-      assert.match(await statusText(), /Pay only what they are still owed/);
+      assert.match(
+        await statusText(),
+        /Pay only what they are still owed.*\$5.00 left to an operator/s,
+      );
 
       await atProvider('dispute', { status: 'won' });
 
@@ -543,6 +555,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     it('returns 2500 outside during a dispute of 500, and the 500 after a win', async () => {
       await place(SOLD_OUT, REJECTS);
       await atProvider('dispute', { amount: 500 });
+      await until(async () => /leaves \$25.00 owed.*paid outside/.test(await statusText()));
 
       await resolve(OUTSIDE);
 
@@ -575,6 +588,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await place(SOLD_OUT, REJECTS);
       await atProvider('dispute', { amount: 2_000 });
       assert.match(await resolve(), /is disputed.*still holds \$10.00/);
+      assert.match(await auditDifferences(), /the other \$10.00 were paid outside/);
 
       await atProvider('dispute', { status: 'won' });
 

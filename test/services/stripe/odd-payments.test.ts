@@ -56,7 +56,6 @@ describe('a payment that differs from its record', () => {
       stripe.reject('list-refunds', missing(status, 'payment_intent'));
 
       assert.match(await failedRead(), /^503 payment_unknown Stripe does not know the payment pi_/);
-      assert.match(service.log(), /"reason":"unreadable-payment"/);
     });
   }
 

@@ -7,7 +7,7 @@ import { providerUnavailable } from '../problems.js';
 import { capture, charge, read } from './charges.js';
 import { compensate } from './compensation.js';
 import type { Context } from './context.js';
-import { reportFault, reportIfUnreadable } from './health.js';
+import { reportFault } from './health.js';
 import { readEntries } from './ledger-entries.js';
 import { findOwner, totals } from './money.js';
 import { StaleRow } from './payment-rows.js';
@@ -31,12 +31,7 @@ export function createAdapter(context: Context, recovery: Recovery): Payments {
     compensate: queued(context, byCharge, (key, ref) => compensate(context, recovery, key, ref)),
     refund: queued(context, byCharge, (key, request) => refund(context, recovery, key, request)),
     read: (chargeKey) =>
-      restarting(context, () =>
-        read(context, recovery, chargeKey).catch((error: unknown) => {
-          reportIfUnreadable(context, chargeKey, error);
-          return explainRead(error);
-        }),
-      ),
+      restarting(context, () => read(context, recovery, chargeKey).catch(explainRead)),
     entries: (orderId) => readEntries(context.pool, orderId),
     findOwner: (objectId) => findOwner(context, objectId),
     totals: (period, cursor) => totals(context, period, cursor).catch(explainRead),

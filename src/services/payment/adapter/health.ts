@@ -2,7 +2,7 @@
 import { providerUnavailable } from '../problems.js';
 import { alert } from './alerts.js';
 import type { Context } from './context.js';
-import { InvalidRequest, Unreadable } from './provider-errors.js';
+import { InvalidRequest } from './provider-errors.js';
 import { AccountFault } from './provider.js';
 import type { Finding } from './provider.js';
 
@@ -19,13 +19,6 @@ export async function reportFault({ pool, logger }: Context, error: unknown): Pr
   }
   const detail = `The shop's account at the provider needs an operator. ${cause.message}`;
   return providerUnavailable({ detail, cause });
-}
-
-/** Alerts if a read has failed permanently, because nobody repeats it. A partial capture shows on its order instead. */
-export function reportIfUnreadable({ logger }: Context, chargeKey: string, error: unknown): void {
-  const cause = error instanceof Error ? error.cause : undefined;
-  if (cause instanceof Unreadable && cause.charged === undefined)
-    alert(logger, 'unreadable-payment', { chargeKey, problem: cause.message });
 }
 
 /** Logs and stores why a payment was invalid, if it was. It raises no alert, because any customer can send a bad token. */

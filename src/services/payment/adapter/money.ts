@@ -30,10 +30,12 @@ export async function syncDispute(
   return dispute;
 }
 
-/** Whether a dispute rules out a refund now. A provider that checks this itself is asked only about a known dispute. */
+/** Whether a dispute rules out a refund now. */
 export async function isDisputed(context: Context, row: CreatedRow): Promise<boolean> {
-  if (context.provider.rejectsDisputedRefunds && !row.hasDispute) return false;
-  return rulesOutRefunds(await syncDispute(context, row));
+  // Such a provider is asked only about a known dispute, and decides by itself if that cannot be read.
+  if (context.provider.rejectsDisputedRefunds)
+    return row.dispute !== null && rulesOutRefunds(await syncDispute(context, row));
+  return rulesOutRefunds((await syncDispute(context, row)) ?? row.dispute);
 }
 
 /** Reads the clock under the payment's lock, so that a higher version never has older contents. */

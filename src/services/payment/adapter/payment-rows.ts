@@ -5,7 +5,7 @@ import { Problem } from '../../../platform/http/problem.js';
 import { KEY_REUSED } from '../../compensate.js';
 import { SERVICE_PROBLEMS } from '../../problems.js';
 import type { ChargeRef } from '../payments.js';
-import type { NewPayment, ProviderPayment } from './provider.js';
+import type { Dispute, NewPayment, ProviderPayment } from './provider.js';
 
 export interface PaymentRow extends ChargeRef {
   /** 0 if the compensation came first. */
@@ -16,8 +16,8 @@ export interface PaymentRow extends ChargeRef {
   readonly state: 'open' | 'authorized' | 'paid' | 'refunded' | 'declined' | 'voided';
   readonly declineCode: string | null;
   readonly isCompensated: boolean;
-  /** Whether a read has ever found a dispute or an inquiry. */
-  readonly hasDispute: boolean;
+  /** As it was last read. */
+  readonly dispute: Dispute | null;
   readonly attempt: number;
   readonly createdAt: Date;
 }
@@ -34,7 +34,7 @@ export class StaleRow extends Error {}
 const COLUMNS = `charge_key as "chargeKey", order_id as "orderId",
   coalesce(amount_minor, 0)::float8 as amount, currency, capture, payment_id as "paymentId", state,
   decline_code as "declineCode", is_compensated as "isCompensated", attempt, created_at as "createdAt",
-  dispute is not null as "hasDispute"`;
+  dispute`;
 
 export async function findPayments(
   pool: pg.Pool,
