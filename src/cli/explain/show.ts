@@ -209,6 +209,7 @@ function refundLines(
   };
   const { amountMinor, currency } = refund.input;
   const status = paintedRefundStatus(terminal, {
+    ...shown,
     status: refundStatusOf(refund),
     needsAttention: refund.status === 'needs_attention',
   });
