@@ -11,7 +11,7 @@ import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 
 interface Entry {
-  readonly kind: 'award' | 'revoke' | 'void';
+  readonly kind: 'award' | 'reject' | 'revoke' | 'void';
   readonly awardKey: string;
   readonly orderId: string;
   readonly userId?: string | null;
@@ -72,11 +72,15 @@ function write(entry: Entry): void {
 /** Awards a point per 100 minor units. The key alone identifies a repeat, because a restore can lose `userId`. */
 function awardForOrder(stepKey: string, { orderId, amount, userId }: Order): Reply {
   if (find('void', stepKey) ?? find('revoke', stepKey)) return problem(409, 'step-voided');
+  if (find('reject', stepKey)) return problem(422, 'order-rejected');
   const earlier = find('award', stepKey);
   if (earlier) return [200, { stepKey, details: { points: earlier.points } }];
   if (!Number.isInteger(amount) || amount < 0) return problem(400, 'validation-failed');
   // A restore has lost the user before the first call, so the points would go to nobody.
-  if (userId === null) return problem(422, 'order-rejected');
+  if (userId === null) {
+    write({ kind: 'reject', awardKey: stepKey, orderId });
+    return problem(422, 'order-rejected');
+  }
   const points = Math.floor(amount / 100);
   write({ kind: 'award', awardKey: stepKey, orderId, userId, points });
   return [201, { stepKey, details: { points } }];
@@ -115,7 +119,8 @@ function revoke(
 async function route(request: IncomingMessage): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://points');
   if (request.method === 'GET' && pathname === '/ledger') {
-    return [200, entries.filter(({ orderId }) => orderId === searchParams.get('orderId'))];
+    const ofOrder = entries.filter(({ orderId }) => orderId === searchParams.get('orderId'));
+    return [200, ofOrder.filter(({ kind }) => kind !== 'reject')];
   }
   if (request.method !== 'POST' || !POST_PATHS.includes(pathname)) {
     return problem(404, 'not-found');

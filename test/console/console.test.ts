@@ -310,7 +310,7 @@ describe('support console', function () {
     await untilIdle(stack.temporal, await refundWorkflowOf(orderId));
     await act('Resolve', 'paid by bank transfer');
 
-    await moneyIs('Refunded $45.00');
+    await moneyIs('Charged $45.00, refund of $45.00 left to an operator');
     await sees(entries(), 'Operator chose to resolve', 'ops', 'paid by bank transfer');
     const [refund] = await refundsOf(orderId);
     assert.deepEqual(
@@ -343,7 +343,7 @@ describe('support console', function () {
     await dialog().getByLabel('Reason').fill('bank transfer');
     await page.keyboard.press('Enter');
 
-    await moneyIs('Charged $45.00, refunded $10.00');
+    await moneyIs('Charged $45.00, refund of $10.00 left to an operator');
     assert.equal(await button('Pay outside').count(), 0);
   });
 

@@ -53,9 +53,11 @@ describe('examples/loyalty-points', () => {
   });
 
   it('passes conformance as an entry of ORDER_STEPS', async () => {
-    const { out } = await conformance('custom', `${service.url}/awards`, '--ledger', '/ledger');
+    const options = ['--ledger', '/ledger', '--refused-body', '{"userId":null}'];
 
-    assert.match(out, /^13 kept, 0 broken/m);
+    const { out } = await conformance('custom', `${service.url}/awards`, ...options);
+
+    assert.match(out, /^14 kept, 0 broken/m);
     assert.doesNotMatch(out, /no ledger/);
   });
 
