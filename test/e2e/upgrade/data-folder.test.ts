@@ -77,7 +77,10 @@ for (const release of RELEASES) {
 
         // A service forgets its calls when it stops, so these show that the current build did the remaining work.
         const hadWorkLeft = order.response === undefined && scenario.operatorAction !== 'resolve';
-        assert.equal((await stack.payment.calls(order.orderId)).length > 0, hadWorkLeft);
+        // From level 5, the refund does not wait for a release that fails.
+        const isReleasing = scenario.faults?.at(-1)?.operation === 'release';
+        const service = isReleasing ? stack.inventory : stack.payment;
+        assert.equal((await service.calls(order.orderId)).length > 0, hadWorkLeft);
       });
     }
 
