@@ -4,9 +4,10 @@
  */
 import { amountDisputed, rulesOutRefunds } from '../domain/dispute.js';
 import { isLive, totalOf } from '../domain/money-facts.js';
-import { isKnownCharged, isLeftToOperator } from '../domain/money-statement.js';
+import { isKnownCharged } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
+import { isLeftToOperator } from '../domain/refund-totals.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.js';
 import { shopNameOf } from './order.js';
 

@@ -1,7 +1,7 @@
 import { shopNameOf, stateOf } from '../client/order.js';
 import { isAddedStep } from '../domain/added-steps.js';
 import { rulesOutRefunds } from '../domain/dispute.js';
-import { knownRefunded } from '../domain/money-statement.js';
+import { knownRefunded } from '../domain/refund-totals.js';
 import type { OrderDocument, RefundDocument } from './documents.js';
 import type { Tone } from './order/timeline.js';
 

@@ -1,13 +1,12 @@
-import type { SagaStatus, StepRecord } from '../saga/model/index.js';
+import type { StepRecord } from '../saga/model/index.js';
 import { isAddedStep } from './added-steps.js';
-import { amountDisputed, rulesOutRefunds } from './dispute.js';
-import { isLive, totalOf } from './money-facts.js';
+import { rulesOutRefunds } from './dispute.js';
+import { totalOf } from './money-facts.js';
 import { formatMoney } from './money.js';
 import type { Order } from './order.js';
 import type { OrderDispute } from './payment-contract.js';
-import type { RefundStatus } from './refund.js';
-
-type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
+import { isStuck, refundTotals } from './refund-totals.js';
+import type { Call, RefundedOrder, RefundMoney } from './refund-totals.js';
 
 interface Step extends Call, Pick<StepRecord, 'compensationState'> {
   /** `refunded` or `voided`. Orders of the first build of 0.1.0 do not have it. */
@@ -15,30 +14,14 @@ interface Step extends Call, Pick<StepRecord, 'compensationState'> {
 }
 
 /** The fields of an order document that say where its money is. */
-export interface OrderMoney {
-  readonly status: SagaStatus;
+export interface OrderMoney extends RefundedOrder {
   readonly amount: number;
-  readonly amountRefunded?: number;
-  readonly amountPending?: number;
   readonly amountKept?: number;
   readonly amountSettled?: number;
   readonly amountCaptured?: number | undefined;
-  readonly dispute?: OrderDispute | null;
   readonly currency: string;
   readonly steps: readonly Step[];
 }
-
-export interface RefundMoney {
-  readonly status: RefundStatus;
-  readonly amount: number;
-  readonly pendingReason?: string | null;
-  readonly providerRefundId?: string;
-  readonly failureCode?: string | null;
-  readonly warning?: string;
-  readonly steps?: readonly Call[];
-}
-
-export type RefundState = Omit<RefundMoney, 'amount'>;
 
 /** What the forward steps did, before any compensation. */
 type Payment = 'charged' | 'authorized' | 'declined' | 'not started' | 'open';
@@ -221,37 +204,6 @@ export function isHold(steps: readonly Step[]): boolean {
 
 export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(steps) === 'charged';
 
-const callOf = ({ steps }: RefundState): Call | undefined =>
-  steps?.find(({ name }) => name === 'refund');
-
-/** A refund stays pending while its restock is open, although the money has left. */
-function isPaid(refund: RefundMoney): boolean {
-  if (refund.status !== 'pending') return refund.status === 'succeeded';
-  const state = callOf(refund)?.state;
-  return state === 'done' || state === 'resolved';
-}
-
-/** Whether the provider shows a refund for it that has not failed. */
-const hasProviderRefund = ({ providerRefundId, failureCode }: RefundState): boolean =>
-  providerRefundId !== undefined && !failureCode;
-
-function isStuck(refund: RefundMoney): boolean {
-  const call = callOf(refund);
-  return call?.state === 'stuck' && call.waitingSince === undefined && !hasProviderRefund(refund);
-}
-
-/** Whether a resolve has made the refund an operator's job. The order cannot tell whether they have paid. */
-export const isLeftToOperator = (refund: RefundState): boolean =>
-  isLive(refund) && callOf(refund)?.state === 'resolved' && !hasProviderRefund(refund);
-
-function isInDoubt(refund: RefundMoney): boolean {
-  const call = callOf(refund);
-  const isAtProvider = hasProviderRefund(refund) && !refund.warning;
-  return (
-    !isAtProvider && isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true)
-  );
-}
-
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
   const { refunded, pending, byOperator, inDoubt } = refundTotals(order, refunds);
@@ -263,48 +215,6 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
     ...(byOperator > 0 ? [`refund of ${money(byOperator)} left to an operator`] : []),
     ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
   ].join(', ');
-}
-
-/** What is known to have reached the customer. A confirmed order's `amountRefunded` also counts its resolves. */
-export const knownRefunded = (order: OrderMoney, refunds: readonly RefundMoney[]): number =>
-  order.status === 'confirmed'
-    ? refundTotals(order, refunds).refunded
-    : (order.amountRefunded ?? 0);
-
-/** Splits a confirmed order's refunds by how sure their money is. */
-function refundTotals(
-  order: OrderMoney,
-  refunds: readonly RefundMoney[],
-): Readonly<Record<'refunded' | 'pending' | 'byOperator' | 'inDoubt', number>> {
-  const { amountRefunded = 0, amountPending: pending = 0 } = amountsOf(order, refunds);
-  const doubtful = refunds.filter(isInDoubt);
-  // A resolve that follows a pending refund counts in `amountPending`.
-  const followed = Math.min(pending, totalOf(doubtful.filter(({ warning }) => warning)));
-  // The refunds may have been read later than the order.
-  const inDoubt = Math.min(amountRefunded, totalOf(doubtful) - followed);
-  // With a warning, a resolve follows a pending refund or a dispute, and is not in `amountRefunded`.
-  const counted = refunds.filter((one) => isPaid(one) && !isInDoubt(one) && !one.warning);
-  const byOperator = Math.min(amountRefunded, totalOf(counted.filter(isLeftToOperator)));
-  const certain = totalOf(counted.filter((one) => !isLeftToOperator(one)));
-  // `amountRefunded` is capped at the charge, so it may not include all that is unsure.
-  const refunded = Math.max(
-    amountRefunded - inDoubt - byOperator,
-    Math.min(amountRefunded, certain),
-  );
-  const disputed = totalOf(refunds.filter((one) => isLeftToOperator(one) && one.warning));
-  const beyondDispute = Math.max(0, disputed - amountDisputed(order.dispute));
-  return { refunded, pending, byOperator: byOperator + beyondDispute, inDoubt };
-}
-
-/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `amountPending` nor `dispute`, so the refunds supply what the order does not count. */
-function amountsOf(
-  order: OrderMoney,
-  refunds: readonly RefundMoney[],
-): Pick<OrderMoney, 'amountRefunded' | 'amountPending'> {
-  if (order.amountPending !== undefined || order.dispute) return order;
-  const amountRefunded = Math.max(order.amountRefunded ?? 0, totalOf(refunds.filter(isPaid)));
-  const requested = totalOf(refunds.filter(({ status }) => status !== 'failed'));
-  return { amountRefunded, amountPending: Math.max(0, requested - amountRefunded) };
 }
 
 /** With manual capture, the step `payment` only authorizes, and the step `capture` charges. */

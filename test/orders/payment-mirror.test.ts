@@ -494,6 +494,13 @@ describe('the payment mirror of an order of ¥1,000', () => {
     }
     const makeDue = () => update('payment_reads', `due_at = now() where due_at < 'infinity'`);
 
+    async function followThreeRounds(feed: ChangeFeed): Promise<void> {
+      for (let round = 0; round < 3; round += 1) {
+        await readChangesOnce(feed, new AbortController().signal);
+        await makeDue();
+      }
+    }
+
     it('reads every page, and comes back to a payment that it could not read', async () => {
       const ids = [await order(), await order(), await order()].sort();
 
@@ -584,14 +591,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
         const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
         const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
 
-        try {
-          for (let round = 0; round < 3; round += 1) {
-            await readChangesOnce(given, new AbortController().signal);
-            await makeDue();
-          }
-        } finally {
-          server.close();
-        }
+        await followThreeRounds(given).finally(server.close);
 
         assert.equal(reads, isLasting ? 1 : 3);
         await update('payment_reads', `created_at = now() - interval '2 days'`);
@@ -649,14 +649,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
       const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
       await mirror.store.requestRead(id);
 
-      try {
-        for (let round = 0; round < 3; round += 1) {
-          await readChangesOnce(given, new AbortController().signal);
-          await makeDue();
-        }
-      } finally {
-        server.close();
-      }
+      await followThreeRounds(given).finally(server.close);
 
       assert.equal(wakes, 2);
     });

@@ -11,8 +11,9 @@ import {
   stateOf,
   STATUS_WORDS,
 } from '../../client/order.js';
-import { knownRefunded, moneyStatement } from '../../domain/money-statement.js';
+import { moneyStatement } from '../../domain/money-statement.js';
 import type { NextAction } from '../../domain/payment.js';
+import { knownRefunded } from '../../domain/refund-totals.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.js';
 import { waitingStepOf } from '../../orders/steps.js';
 import { isFinal } from '../../saga/model/index.js';
