@@ -23,9 +23,9 @@ import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
-import type { PacedCall } from './pace.js';
-import { callAtPace } from './paced-call.js';
-import type { PacedService } from './paced-call.js';
+import type { PacedCall } from '../pacing/throttle.js';
+import { callAtPace } from '../pacing/paced-call.js';
+import type { PacedService } from '../pacing/paced-call.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {

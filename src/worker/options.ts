@@ -14,7 +14,7 @@ import { currentTracing } from '../platform/tracing/tracing.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { beforeCommitOf } from './checked-commit.js';
-import type { OverflowQueues } from './overflow-queues.js';
+import type { OverflowQueues } from '../pacing/overflow-queues.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */

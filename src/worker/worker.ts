@@ -31,7 +31,7 @@ import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
-import { createOverflowQueues } from './overflow-queues.js';
+import { createOverflowQueues } from '../pacing/overflow-queues.js';
 import { withPartialCaptures } from './partial-captures.js';
 import { startStepMetrics } from './step-metrics.js';
 

@@ -37,7 +37,7 @@ export interface Turn {
   readonly patienceMs: number;
 }
 
-export interface Pace {
+export interface Throttle {
   /** Waits until a task may leave the overflow queue. That is also its call's turn, unless it has had a 429. */
   readonly takePollTurn: (signal: AbortSignal) => Promise<unknown>;
   /** Waits until a call may be sent. @returns false if the turn does not come in time. @throws the signal's reason. */
@@ -50,7 +50,7 @@ export interface Pace {
   readonly stalledMs: (key: string) => number;
 }
 
-export function createPace(): Pace {
+export function createThrottle(): Throttle {
   const [main, aside] = [createRateLimiter(), createRateLimiter()];
   const streaks = new Map<string, Streak>();
   let ofService: Streak | undefined;

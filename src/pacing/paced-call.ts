@@ -7,7 +7,7 @@ import type { Service } from '../platform/config.js';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
 import type { Overflow, StepAttempt } from '../saga/model/index.js';
-import type { Pace, PacedCall } from './pace.js';
+import type { Throttle, PacedCall } from './throttle.js';
 
 /** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */
 const PATIENCE_MS = 1_000;
@@ -19,7 +19,7 @@ const DEFAULT_DELAY_MS = 500;
 const WAITING_SHARE = 0.5;
 
 export interface Limit {
-  readonly pace: Pace;
+  readonly throttle: Throttle;
   /** The task queue for steps that wait for this service. Workers take its tasks at the service's pace. */
   readonly overflowQueue: string;
 }
@@ -49,14 +49,14 @@ export async function callAtPace(
   const { taskQueue, isLocal } = activityInfo();
   const { signal, canOverflow, timeoutMs = 0 } = attempt;
   const waitMs = timeoutMs * WAITING_SHARE;
-  if (taskQueue === limit.overflowQueue) return callInTurn(limit.pace, attempt, call, waitMs);
+  if (taskQueue === limit.overflowQueue) return callInTurn(limit.throttle, attempt, call, waitMs);
   const { key } = call;
-  const hasTurn = await limit.pace.takeTurn(
+  const hasTurn = await limit.throttle.takeTurn(
     canOverflow || isLocal
       ? { key, signal, place: 'canQueue', patienceMs: Math.min(PATIENCE_MS, waitMs) }
       : { key, signal, place: 'cannotQueue', patienceMs: waitMs },
   );
-  const response = hasTurn ? await sendAndReport(limit.pace, call) : undefined;
+  const response = hasTurn ? await sendAndReport(limit.throttle, call) : undefined;
   if (response !== undefined && response.status !== 429) return response;
   const message = messageOf(call, response);
   if (!canOverflow) throw retried(attempt, message, response?.retryAfterMs);
@@ -68,7 +68,7 @@ export async function callAtPace(
  * go to the back of the queue.
  */
 async function callInTurn(
-  pace: Pace,
+  throttle: Throttle,
   attempt: StepAttempt,
   call: Call,
   waitMs: number,
@@ -76,7 +76,7 @@ async function callInTurn(
   const { signal } = attempt;
   const endMs = performance.now() + waitMs;
   const takeTurn = (): Promise<boolean> =>
-    pace.takeTurn({
+    throttle.takeTurn({
       key: call.key,
       signal,
       place: 'queued',
@@ -84,7 +84,7 @@ async function callInTurn(
     });
   let response: ServiceResponse | undefined;
   while (await takeTurn()) {
-    response = await sendAndReport(pace, call);
+    response = await sendAndReport(throttle, call);
     if (response.status !== 429) return response;
     const delayMs = delayAfter(response);
     if (performance.now() + delayMs >= endMs) break;
@@ -93,11 +93,11 @@ async function callInTurn(
   throw retried(attempt, messageOf(call, response), response?.retryAfterMs);
 }
 
-async function sendAndReport(pace: Pace, call: Call): Promise<ServiceResponse> {
+async function sendAndReport(throttle: Throttle, call: Call): Promise<ServiceResponse> {
   const sentMs = performance.now();
   const response = await call.send();
-  if (response.status === 429) pace.slowDown(call, sentMs);
-  else if (response.status < 300 || isDefiniteError(response)) pace.speedUp(call);
+  if (response.status === 429) throttle.slowDown(call, sentMs);
+  else if (response.status < 300 || isDefiniteError(response)) throttle.speedUp(call);
   return response;
 }
 
@@ -120,7 +120,7 @@ function retried(attempt: StepAttempt, message: string, retryAfterMs = NaN): Err
 
 /** Ends this activity, so that the workflow schedules the step in the overflow queue. */
 function overflowed(
-  { pace, overflowQueue }: Limit,
+  { throttle, overflowQueue }: Limit,
   key: string,
   message: string,
   delayMs = 0,
@@ -128,7 +128,7 @@ function overflowed(
   const overflow: Overflow = {
     taskQueue: overflowQueue,
     delayMs,
-    stalledMs: Math.round(pace.stalledMs(key)),
+    stalledMs: Math.round(throttle.stalledMs(key)),
     earlierAttempts: activityInfo().attempt - 1,
   };
   return ApplicationFailure.create({

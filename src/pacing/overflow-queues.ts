@@ -4,9 +4,9 @@
  */
 import { EventEmitter, once } from 'node:events';
 import type { ActivitySlotInfo, CustomSlotSupplier, WorkerOptions } from '@temporalio/worker';
-import { createPace } from '../activities/pace.js';
-import type { Pace } from '../activities/pace.js';
-import type { Limit, PacedService } from '../activities/paced-call.js';
+import { createThrottle } from './throttle.js';
+import type { Throttle } from './throttle.js';
+import type { Limit, PacedService } from './paced-call.js';
 import type { Service } from '../platform/config.js';
 
 /** Per queue. */
@@ -28,17 +28,17 @@ export function createOverflowQueues(taskQueue: string): OverflowQueues {
   return {
     add(name, service) {
       const overflowQueue = `${taskQueue}/overflow/${name}`;
-      const limit = limits.get(name) ?? { pace: createPace(), overflowQueue };
+      const limit = limits.get(name) ?? { throttle: createThrottle(), overflowQueue };
       limits.set(name, limit);
       return { ...service, limit };
     },
     workerOptions: (common) =>
-      [...limits.values()].map(({ pace, overflowQueue }) => ({
+      [...limits.values()].map(({ throttle, overflowQueue }) => ({
         ...common,
         taskQueue: overflowQueue,
         maxConcurrentActivityTaskPolls: POLLS,
         tuner: {
-          activityTaskSlotSupplier: pacedSlots(pace),
+          activityTaskSlotSupplier: pacedSlots(throttle),
           workflowTaskSlotSupplier: UNUSED,
           localActivityTaskSlotSupplier: UNUSED,
           nexusTaskSlotSupplier: UNUSED,
@@ -48,14 +48,14 @@ export function createOverflowQueues(taskQueue: string): OverflowQueues {
 }
 
 /** Each poll waits for a turn, so a task leaves Temporal's queue only when its call can be made. */
-function pacedSlots(pace: Pace): CustomSlotSupplier<ActivitySlotInfo> {
+function pacedSlots(throttle: Throttle): CustomSlotSupplier<ActivitySlotInfo> {
   const events = new EventEmitter();
   let running = 0;
   return {
     type: 'custom',
     async reserveSlot(_context, signal) {
       while (running >= SLOTS) await once(events, 'released', { signal });
-      await pace.takePollTurn(signal);
+      await throttle.takePollTurn(signal);
       return {};
     },
     tryReserveSlot: () => null,

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { mock } from 'node:test';
-import { createPace } from '../../src/activities/pace.js';
-import type { Pace, Turn } from '../../src/activities/pace.js';
+import { createThrottle } from '../../src/pacing/throttle.js';
+import type { Throttle, Turn } from '../../src/pacing/throttle.js';
 
 describe('the pace of the calls to a service', () => {
   let nowMs: number;
-  let pace: Pace;
+  let throttle: Throttle;
   let ending: AbortController;
   beforeEach(() => {
     nowMs = 1;
     mock.method(performance, 'now', () => nowMs);
-    pace = createPace();
+    throttle = createThrottle();
     ending = new AbortController();
   });
   afterEach(() => {
@@ -20,13 +20,13 @@ describe('the pace of the calls to a service', () => {
   });
 
   const limit = (key: string, times = 1) => {
-    for (let n = 0; n < times; n += 1) pace.slowDown({ key }, (nowMs += 1));
+    for (let n = 0; n < times; n += 1) throttle.slowDown({ key }, (nowMs += 1));
   };
   const limitMany = (count: number) => {
     for (let n = 0; n < count; n += 1) limit(`order ${n}`);
   };
   const turn = (change: Partial<Turn> = {}) =>
-    pace.takeTurn({
+    throttle.takeTurn({
       key: 'new',
       place: 'canQueue',
       signal: ending.signal,
@@ -62,7 +62,7 @@ describe('the pace of the calls to a service', () => {
     const first = await admitted();
     limitMany(12);
     const slowed = await admitted();
-    for (let n = 0; n < 20; n += 1) pace.speedUp({ key: 'any' });
+    for (let n = 0; n < 20; n += 1) throttle.speedUp({ key: 'any' });
 
     assert.ok(first < 30 && slowed < 6, `${first}, ${slowed}`);
     assert.ok((await admitted()) > slowed);
@@ -71,7 +71,7 @@ describe('the pace of the calls to a service', () => {
   it('counts the calls that were in flight together once', async () => {
     const sentMs = nowMs;
     nowMs += 10;
-    for (let n = 0; n < 100; n += 1) pace.slowDown({ key: `order ${n}` }, sentMs);
+    for (let n = 0; n < 100; n += 1) throttle.slowDown({ key: `order ${n}` }, sentMs);
 
     assert.ok((await admitted()) > 15);
   });
@@ -91,7 +91,7 @@ describe('the pace of the calls to a service', () => {
     const served = await orderOf({
       first: turn(),
       order: turn(),
-      backlog: pace.takePollTurn(ending.signal),
+      backlog: throttle.takePollTurn(ending.signal),
       refund: turn({ place: 'cannotQueue' }),
     });
 
@@ -124,11 +124,11 @@ describe('the pace of the calls to a service', () => {
   it('knows for how long the service has returned only 429, to all calls or to one', () => {
     limit('unlucky', 2);
     nowMs += 5_000;
-    assert.equal(pace.stalledMs('any'), 0);
+    assert.equal(throttle.stalledMs('any'), 0);
     limit('blocked', 10);
-    pace.speedUp({ key: 'refund', isCompensation: true });
-    assert.equal(pace.stalledMs('any'), 5_011);
-    pace.speedUp({ key: 'other' });
-    assert.deepEqual(['any', 'unlucky', 'blocked'].map(pace.stalledMs), [0, 0, 9]);
+    throttle.speedUp({ key: 'refund', isCompensation: true });
+    assert.equal(throttle.stalledMs('any'), 5_011);
+    throttle.speedUp({ key: 'other' });
+    assert.deepEqual(['any', 'unlucky', 'blocked'].map(throttle.stalledMs), [0, 0, 9]);
   });
 });
