@@ -1,10 +1,11 @@
-/** `npm run bench -- --limit`: a sale against a service that limits calls. */
+/** `npm run bench -- --limit`: orders against a service that limits calls. */
 import { TENANTS } from '../burst/layouts.js';
 import { say, signal } from '../session.js';
 import { joinStack, startOurs } from '../systems/ours.js';
 import { startDbos, startRestate } from '../systems/peers.js';
 import { withSystem } from '../systems/system.js';
 import type { SystemContext } from '../systems/system.js';
+import { limitedCustomer, lockedPayments, sharedAllowance } from './partial-limits.js';
 import { placeSome, sellOnOurs, sellOnPeer, timeOtherTenant, timeRefund } from './sale.js';
 import type { Sale } from './sale.js';
 import { startLimitedStep, startLimitedStripe } from './services.js';
@@ -31,6 +32,9 @@ const SCENARIOS = {
   'per-endpoint': ours(stripeAt(2, true), SIZE, SHORT_DEADLINE),
   'two-workers': ours(stripeAt(4), SIZE, { ...SHORT_DEADLINE, SPLIT_ROLES: 'on' }),
   'own-service': ours((context) => startLimitedStep(context, 2), 80, SHORT_DEADLINE),
+  'limited-customer': limitedCustomer,
+  'shared-allowance': sharedAllowance,
+  'locked-payments': lockedPayments,
   'real-size': ours(stripeAt(25), 1_500, {}),
   dbos: peer(startDbos, true),
   restate: peer(startRestate, true),

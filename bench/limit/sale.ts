@@ -14,14 +14,18 @@ import type { System } from '../systems/system.js';
 
 const POLL_INTERVAL_MS = 500;
 
-const ORDER = JSON.stringify({
-  userId: 'bench',
+const ORDER = {
   amount: 1000,
   currency: 'JPY',
   paymentMethod: 'pm_ok',
   items: [{ sku: 'DEFAULT', quantity: 1 }],
+};
+
+export const anOrder = (userId = 'bench'): OrderRequest => ({
+  key: randomUUID(),
+  body: JSON.stringify({ userId, ...ORDER }),
+  status: 201,
 });
-const anOrder = (): OrderRequest => ({ key: randomUUID(), body: ORDER, status: 201 });
 
 export interface Sale {
   readonly seconds: number;

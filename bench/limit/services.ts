@@ -1,9 +1,8 @@
-/** The services that limit calls: a fake Stripe, and a shop's own step. */
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+/** The services that limit calls: a fake Stripe, and a shop's own check or step. */
 import type { RateLimit } from '../../hammer/fake-stripe/faults.js';
 import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import { serveOnLoopback } from '../../hammer/loopback.js';
 import { tokenBucket } from '../../hammer/token-bucket.js';
 import type { SystemContext } from '../systems/system.js';
 
@@ -20,19 +19,27 @@ export interface LimitedService {
   readonly ordersPerSecond: number;
 }
 
+export async function startStripe(
+  context: SystemContext,
+): Promise<Pick<LimitedService, 'env'> & { readonly stripe: FakeStripe }> {
+  const stripe = await startFakeStripe({ latencyMs: STRIPE_LATENCY_MS });
+  context.onStop(() => stripe.close());
+  const env = {
+    PAYMENT_PROVIDER: 'stripe',
+    STRIPE_API_URL: stripe.url,
+    STRIPE_SECRET_KEY: stripe.secretKey,
+    PAYMENT_TOKEN: 'the-token-of-the-payment-service',
+  };
+  return { stripe, env };
+}
+
 export async function startLimitedStripe(
   context: SystemContext,
   limit: RateLimit,
 ): Promise<LimitedService> {
-  const stripe = await startFakeStripe({ latencyMs: STRIPE_LATENCY_MS });
-  context.onStop(() => stripe.close());
+  const { stripe, env } = await startStripe(context);
   return {
-    env: {
-      PAYMENT_PROVIDER: 'stripe',
-      STRIPE_API_URL: stripe.url,
-      STRIPE_SECRET_KEY: stripe.secretKey,
-      PAYMENT_TOKEN: 'the-token-of-the-payment-service',
-    },
+    env,
     setLimited: (isLimited) => stripe.setRateLimit(isLimited ? limit : undefined),
     limitedCalls: () => stripe.requests.filter(({ fault }) => fault === 'rate-limit').length,
     // A charge is a create and a confirm.
@@ -47,28 +54,33 @@ export async function startLimitedStep(
 ): Promise<LimitedService> {
   let mayCall: (() => boolean) | undefined;
   let limitedCalls = 0;
-  const server = createServer((request, response) => {
-    request.resume();
-    if (mayCall?.() === false) {
-      limitedCalls += 1;
+  const url = await startShopService(context, () => {
+    const isLimited = mayCall?.() === false;
+    if (isLimited) limitedCalls += 1;
+    return isLimited;
+  });
+  return {
+    env: { ORDER_STEPS: `points=${url}/points` },
+    setLimited: (isLimited) => void (mayCall = isLimited ? tokenBucket(perSecond) : undefined),
+    limitedCalls: () => limitedCalls,
+    ordersPerSecond: perSecond,
+  };
+}
+
+/** Starts a check or a step that passes each call that it does not limit. @returns its URL. */
+export async function startShopService(
+  context: SystemContext,
+  isLimited: (body: { readonly userId?: string }) => boolean,
+): Promise<string> {
+  const { url, close } = await serveOnLoopback((request, text, response) => {
+    if (request.method !== 'POST') return void response.writeHead(405).end();
+    if (isLimited(JSON.parse(text) as object))
       return void response.writeHead(429, { 'retry-after': '1' }).end();
-    }
     const body = request.url?.endsWith('/compensations')
       ? { outcome: 'compensated' }
       : { stepKey: request.headers['idempotency-key'] };
     response.writeHead(201, { 'content-type': 'application/json' }).end(JSON.stringify(body));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  context.onStop(async () => {
-    server.close().closeAllConnections();
-    await once(server, 'close');
-  });
-  return {
-    env: {
-      ORDER_STEPS: `points=http://127.0.0.1:${(server.address() as AddressInfo).port}/points`,
-    },
-    setLimited: (isLimited) => void (mayCall = isLimited ? tokenBucket(perSecond) : undefined),
-    limitedCalls: () => limitedCalls,
-    ordersPerSecond: perSecond,
-  };
+  context.onStop(close);
+  return url;
 }

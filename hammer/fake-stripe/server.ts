@@ -105,7 +105,10 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
   const requests: RequestRecord[] = [];
   const late: (() => Promise<unknown>)[] = [];
   const gates: { operation: Operation; pass: () => Promise<void> }[] = [];
-  const rejections = new Map<Operation, ApiError>();
+  const rejections = new Map<
+    Operation,
+    { error: ApiError; appliesTo: (path: string) => boolean }
+  >();
   let denied: readonly Operation[] = [];
   let skewMs = 0;
   const now = (): number => Date.now() + skewMs;
@@ -153,7 +156,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
       throw NOT_PERMITTED;
     }
     const rejection = rejections.get(route.operation);
-    if (rejection !== undefined) throw rejection;
+    if (rejection?.appliesTo(path)) throw rejection.error;
     const run = (): Promise<Reply> => runOnce(route, key, `${path}?${form}`, fault);
     if (fault === 'rate-limit') throw RATE_LIMIT;
     if (fault === 'key-in-use') throw KEY_IN_USE;
@@ -222,8 +225,12 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     /** Rejects these operations with 403, as for a restricted key. Each call replaces the list. */
     deny: (...operations: Operation[]): void => void (denied = operations),
     /** Responds to an operation with this error, and stores nothing under the key. @returns a function that ends it. */
-    reject(operation: Operation, error: ApiError): () => void {
-      rejections.set(operation, error);
+    reject(
+      operation: Operation,
+      error: ApiError,
+      appliesTo: (path: string) => boolean = () => true,
+    ): () => void {
+      rejections.set(operation, { error, appliesTo });
       return () => void rejections.delete(operation);
     },
     /** Adds paid intents without metadata, spread evenly over the last `overMs`. Call it before any other is made. */
