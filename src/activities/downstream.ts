@@ -4,6 +4,9 @@ import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureIn } from '../domain/partial-capture.js';
+import { callAtPace } from '../pacing/paced-call.js';
+import type { PacedService } from '../pacing/paced-call.js';
+import type { PacedCall } from '../pacing/streaks.js';
 import { callService } from '../platform/downstream/client.js';
 import { flawOfValue } from '../platform/downstream/details.js';
 import type { FlawOf } from '../platform/downstream/details.js';
@@ -23,9 +26,6 @@ import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
-import type { PacedCall } from '../pacing/throttle.js';
-import { callAtPace } from '../pacing/paced-call.js';
-import type { PacedService } from '../pacing/paced-call.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {

@@ -1,3 +1,4 @@
+import type { PacingOptions } from '../pacing/throttle.js';
 import type { Service } from '../platform/config.js';
 import type { shopStepActivities } from './checks-and-steps.js';
 import { inventoryActivities } from './inventory.js';
@@ -13,11 +14,13 @@ export type Activities = ReturnType<typeof createActivities> &
  * @param capabilities of the payment service.
  */
 export function createActivities(
-  service: (name: string) => Service,
+  service: (name: string, pacing?: PacingOptions) => Service,
   capabilities: readonly string[] = [],
 ) {
+  // A charge is several calls to the provider.
+  const payment = service('PAYMENT', { pacesFirstCall: true });
   return {
-    ...paymentActivities(service('PAYMENT'), capabilities.includes('pending')),
+    ...paymentActivities(payment, capabilities.includes('pending')),
     ...inventoryActivities(service('INVENTORY')),
   };
 }

@@ -3,11 +3,19 @@
  * of one queue, so slowing down the main queue would also hold up webhooks, refunds and the other services.
  */
 import { EventEmitter, once } from 'node:events';
-import type { ActivitySlotInfo, CustomSlotSupplier, WorkerOptions } from '@temporalio/worker';
-import { createThrottle } from './throttle.js';
-import type { Throttle } from './throttle.js';
-import type { Limit, PacedService } from './paced-call.js';
+import type {
+  ActivitySlotInfo,
+  CustomSlotSupplier,
+  LogMetadata,
+  WorkerOptions,
+} from '@temporalio/worker';
 import type { Service } from '../platform/config.js';
+import type { Limit, PacedService } from './paced-call.js';
+import { createThrottle } from './throttle.js';
+import type { PacingOptions, Throttle } from './throttle.js';
+
+/** The alerts and the dashboard find the queues by it. */
+const INFIX = '/overflow/';
 
 /** Per queue. */
 const POLLS = 3;
@@ -17,8 +25,12 @@ const SLOTS = 300;
 const UNUSED = { type: 'fixed-size', numSlots: 2 } as const;
 
 export interface OverflowQueues {
-  /** Gives a service its pace and its queue. @param name must be the same on all workers. */
-  readonly add: <S extends Service>(name: string, service: S) => S & PacedService;
+  /** Gives a service its throttle and its queue. @param name must be the same on all workers. */
+  readonly add: <S extends Service>(
+    name: string,
+    service: S,
+    options?: PacingOptions,
+  ) => S & PacedService;
   /** @param common the options that the workers of all queues share. */
   readonly workerOptions: (common: WorkerOptions) => WorkerOptions[];
 }
@@ -26,9 +38,9 @@ export interface OverflowQueues {
 export function createOverflowQueues(taskQueue: string): OverflowQueues {
   const limits = new Map<string, Limit>();
   return {
-    add(name, service) {
-      const overflowQueue = `${taskQueue}/overflow/${name}`;
-      const limit = limits.get(name) ?? { throttle: createThrottle(), overflowQueue };
+    add(name, service, options) {
+      const overflowQueue = `${taskQueue}${INFIX}${name}`;
+      const limit = limits.get(name) ?? { throttle: createThrottle(options), overflowQueue };
       limits.set(name, limit);
       return { ...service, limit };
     },
@@ -46,6 +58,10 @@ export function createOverflowQueues(taskQueue: string): OverflowQueues {
       })),
   };
 }
+
+/** Whether a warning of the SDK says only that an overflow queue's worker has no workflows, as intended. */
+export const isExpectedWarning = (message: string, meta: LogMetadata = {}): boolean =>
+  message.startsWith('No workflows registered') && String(meta['taskQueue']).includes(INFIX);
 
 /** Each poll waits for a turn, so a task leaves Temporal's queue only when its call can be made. */
 function pacedSlots(throttle: Throttle): CustomSlotSupplier<ActivitySlotInfo> {

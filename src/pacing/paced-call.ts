@@ -1,4 +1,18 @@
-/** Makes a call at its service's pace. What cannot be made soon waits in Temporal, where it holds no worker's slot. */
+/**
+ * Makes a call at its service's pace. What cannot be made soon waits in Temporal, where it holds no worker's slot.
+ *
+ * The path of a 429:
+ *
+ * 1. `callAtPace`, below, reports it to the service's throttle, and ends the activity with an `Overflow`.
+ * 2. The workflow schedules the step again, in the service's overflow queue (`src/saga/workflow/start-over.ts`).
+ * 3. A worker polls that queue only when it has a turn (`overflow-queues.ts`). `throttle.ts` decides which calls need a
+ *    turn and which goes first. `rate-limiter.ts` gives out the turns, by what the service has recently served.
+ * 4. `callInTurn`, below, sends the call again, with a turn for each further 429.
+ * 5. After a deadline without a result, the step is back at 1. The `Overflow` says for how long the service has returned
+ *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long.
+ *
+ * A call that cannot queue, such as a compensation, stays in the main queue. Temporal retries it, and it goes first.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
@@ -7,7 +21,8 @@ import type { Service } from '../platform/config.js';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
 import type { Overflow, StepAttempt } from '../saga/model/index.js';
-import type { Throttle, PacedCall } from './throttle.js';
+import type { PacedCall } from './streaks.js';
+import type { Throttle } from './throttle.js';
 
 /** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */
 const PATIENCE_MS = 1_000;
@@ -75,14 +90,14 @@ async function callInTurn(
 ): Promise<ServiceResponse> {
   const { signal } = attempt;
   const endMs = performance.now() + waitMs;
+  let response: ServiceResponse | undefined;
   const takeTurn = (): Promise<boolean> =>
     throttle.takeTurn({
       key: call.key,
       signal,
-      place: 'queued',
+      place: response === undefined ? 'queued' : 'cannotQueue',
       patienceMs: endMs - performance.now(),
     });
-  let response: ServiceResponse | undefined;
   while (await takeTurn()) {
     response = await sendAndReport(throttle, call);
     if (response.status !== 429) return response;
@@ -94,10 +109,9 @@ async function callInTurn(
 }
 
 async function sendAndReport(throttle: Throttle, call: Call): Promise<ServiceResponse> {
-  const sentMs = performance.now();
   const response = await call.send();
-  if (response.status === 429) throttle.slowDown(call, sentMs);
-  else if (response.status < 300 || isDefiniteError(response)) throttle.speedUp(call);
+  if (response.status === 429) throttle.record(call, 'limited');
+  else if (response.status < 300 || isDefiniteError(response)) throttle.record(call, 'served');
   return response;
 }
 

@@ -1,20 +1,30 @@
 /**
- * Gives out turns at a rate that each 429 lowers, and each other result raises. The rate so settles a little above a
- * service's limit, whatever that is and however many workers share it.
+ * Gives out turns somewhat faster than the service has recently served calls. The rate so stays above the service's
+ * limit, whatever that is and however many workers share it. No number of 429s pushes it below what is served.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import PQueue from 'p-queue';
 
-/** In calls per second. The first 429 sets `first`, and calls are no longer spaced above `max`. */
-const RATE = { min: 0.5, first: 25, max: 200 };
+/**
+ * These turns need no served call, and find out whether the service could serve more. They are divided by the share of 429s,
+ * so that a rare one holds up little.
+ */
+const PROBES_PER_SECOND = 0.5;
 
-/** With these, about every fourth call gets a 429. Fewer would leave part of the allowance unused. */
-const SLOWDOWN = 0.85;
-/** The constant part helps the slowest worker most, so the workers' shares converge. */
-const SPEEDUP = { factor: 1.04, perSecond: 0.03 };
+/** A result's weight falls to 1/e in this time. */
+const MEMORY_SECONDS = 4;
+
+/** Calls are not spaced for so few, which may be about single orders. */
+const TOLERATED_429S = 15;
+
+/** In calls per second. A busy worker's timers cannot keep up a higher rate, so calls are then not spaced. */
+const MAX_RATE = 200;
 
 /** A limit has ended if no call has met it for this long. */
 const QUIET_MS = 20_000;
+
+/** `limited` is a 429, and `served` any response that shows that the service has worked on the call. */
+export type CallResult = 'served' | 'limited';
 
 export interface RateLimiter {
   /**
@@ -29,33 +39,28 @@ export interface RateLimiter {
     signal: AbortSignal,
     patienceMs?: number,
   ) => Promise<boolean>;
-  /** Lowers the rate. @param sentMs when the call that got a 429 was sent, by `performance.now`. */
-  readonly slowDown: (sentMs: number) => void;
-  readonly speedUp: () => void;
+  readonly record: (result: CallResult) => void;
 }
 
-export function createRateLimiter(): RateLimiter {
-  const line = new PQueue({ concurrency: 1 });
+/** @param turnsPerServed how many turns each recently served call earns. */
+export function createRateLimiter(turnsPerServed: number): RateLimiter {
+  const queue = new PQueue({ concurrency: 1 });
   const waiting = new Set<{ readonly priority: number }>();
-  let rate = Infinity;
-  let limitedAtMs = -Infinity;
-  let slowedAtMs = -Infinity;
+  const recent = { served: createMeter(), limited: createMeter() };
+  let episode = { rejections: 0, endsAtMs: -Infinity };
 
   return {
     takeTurn,
-    speedUp: () => void (rate = rate * SPEEDUP.factor + SPEEDUP.perSecond),
-    slowDown(sentMs) {
-      if (!isLimited()) rate = RATE.first;
-      limitedAtMs = performance.now();
-      // Calls that were in flight together count once.
-      if (sentMs < slowedAtMs) return;
-      slowedAtMs = limitedAtMs;
-      rate = Math.max(RATE.min, rate * SLOWDOWN);
+    record(result) {
+      recent[result].mark();
+      if (result === 'served') return;
+      episode = { rejections: rejections() + 1, endsAtMs: performance.now() + QUIET_MS };
     },
   };
 
-  function isLimited(): boolean {
-    return rate <= RATE.max && performance.now() - limitedAtMs < QUIET_MS;
+  /** Counts the 429s since the last quiet time. */
+  function rejections(): number {
+    return performance.now() < episode.endsAtMs ? episode.rejections : 0;
   }
 
   async function takeTurn(
@@ -63,7 +68,7 @@ export function createRateLimiter(): RateLimiter {
     signal: AbortSignal,
     patienceMs?: number,
   ): Promise<boolean> {
-    if (!isLimited()) return true;
+    if (gapMs() === 0) return true;
     const ahead = [...waiting].filter((one) => one.priority >= priority).length;
     if (patienceMs !== undefined && ahead * gapMs() > patienceMs) return false;
     signal.throwIfAborted();
@@ -73,7 +78,7 @@ export function createRateLimiter(): RateLimiter {
     const place = { priority, signal: leaving.signal };
     signal.addEventListener('abort', leave);
     waiting.add(place);
-    const hasTurn = await waitInLine(place);
+    const hasTurn = await waitInQueue(place);
     waiting.delete(place);
     signal.removeEventListener('abort', leave);
     clearTimeout(timer);
@@ -82,7 +87,7 @@ export function createRateLimiter(): RateLimiter {
   }
 
   /** Queues for a turn, which then holds up the next for one gap. @returns false if the signal aborts first. */
-  function waitInLine(place: {
+  function waitInQueue(place: {
     readonly priority: number;
     readonly signal: AbortSignal;
   }): Promise<boolean> {
@@ -91,11 +96,26 @@ export function createRateLimiter(): RateLimiter {
         resolve(true);
         await sleep(gapMs());
       };
-      line.add(turn, place).catch(() => resolve(false));
+      queue.add(turn, place).catch(() => resolve(false));
     });
   }
 
   function gapMs(): number {
-    return isLimited() ? 1_000 / rate : 0;
+    if (rejections() <= TOLERATED_429S) return 0;
+    const [served, limited] = [recent.served.perSecond(), recent.limited.perSecond()];
+    const limitedShare = limited / (served + limited);
+    const rate = turnsPerServed * served + PROBES_PER_SECOND / limitedShare;
+    return rate > MAX_RATE ? 0 : 1_000 / rate;
   }
+}
+
+/** Measures a rate as an exponentially weighted moving average. */
+function createMeter(): { readonly mark: () => void; readonly perSecond: () => number } {
+  let last = { rate: 0, atMs: 0 };
+  const perSecond = (): number =>
+    last.rate * Math.exp((last.atMs - performance.now()) / 1_000 / MEMORY_SECONDS);
+  return {
+    perSecond,
+    mark: () => void (last = { rate: perSecond() + 1 / MEMORY_SECONDS, atMs: performance.now() }),
+  };
 }

@@ -8,13 +8,13 @@ import type { Refunds } from '../orders/bind-refunds.js';
 import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
 import type { CommitCheck } from '../orders/mirror/commit-check.js';
+import type { OverflowQueues } from '../pacing/overflow-queues.js';
 import type { Config } from '../platform/config.js';
 import { isDatabaseUnavailable } from '../platform/postgres/pool.js';
 import { currentTracing } from '../platform/tracing/tracing.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { beforeCommitOf } from './checked-commit.js';
-import type { OverflowQueues } from '../pacing/overflow-queues.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */

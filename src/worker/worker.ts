@@ -12,6 +12,7 @@ import { bindRefunds } from '../orders/bind-refunds.js';
 import { bindMirror } from '../orders/mirror/bind-mirror.js';
 import { notedStepsOf } from '../orders/steps.js';
 import { readOrderRequest } from '../orders/store/orders.js';
+import { createOverflowQueues, isExpectedWarning } from '../pacing/overflow-queues.js';
 import { processEnvironment, required, serviceOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
 import { mapShopServices } from '../platform/downstream/shop-services.js';
@@ -31,7 +32,6 @@ import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
-import { createOverflowQueues } from '../pacing/overflow-queues.js';
 import { withPartialCaptures } from './partial-captures.js';
 import { startStepMetrics } from './step-metrics.js';
 
@@ -85,7 +85,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const overflowQueues = createOverflowQueues(taskQueue);
   const activities = {
     ...createActivities(
-      (name) => overflowQueues.add(name.toLowerCase(), serviceOf(config, name)),
+      (name, pacing) => overflowQueues.add(name.toLowerCase(), serviceOf(config, name), pacing),
       config.payments.capabilities,
     ),
     ...shopStepActivities(
@@ -114,7 +114,9 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => areAll(workers, 'RUNNING'),
     run: async () => {
-      metrics = await sdkMetrics((telemetryOptions) => installRuntime(logger, telemetryOptions));
+      metrics = await sdkMetrics((telemetryOptions) =>
+        installRuntime(logger, telemetryOptions, isExpectedWarning),
+      );
       await untilUsable();
       const connection = await connect();
       while (!stopping.signal.aborted) {

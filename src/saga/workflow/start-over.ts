@@ -48,9 +48,8 @@ const TEMPORAL: Scheduler = {
  * - In the main queue, the first two rows fail the step once the service has returned only 429 for `STALLED_DEADLINES`.
  *
  * A worker reports an `Overflow` or a `late` attempt as a non-retryable failure. That ends only the activity, so that this
- * function decides. `src/saga/worker/late-attempt.ts` marks a late attempt. In the app, `src/activities/paced-call.ts`
- * throws the `Overflow`, `pace.ts` and `rate-limiter.ts` beside it set the rate, and `src/worker/overflow-queues.ts` serves
- * the queues.
+ * function decides. `src/saga/worker/late-attempt.ts` marks a late attempt. In the app, `src/pacing/paced-call.ts`
+ * throws the `Overflow`, and describes the worker's side.
  *
  * @param deadlineMs of each start-over. The first call may have less.
  */

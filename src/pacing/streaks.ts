@@ -1,0 +1,69 @@
+/** Counts a service's 429s in a row, to tell a call that will be served later from one that never will. */
+import type { CallResult } from './rate-limiter.js';
+
+/** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
+const STALLED_AFTER = { service: 3, call: 10 };
+
+/** If the service serves a call after this many, it is so crowded that another's longer streak may be bad luck too. */
+const UNLUCKY_AFTER = 4;
+
+/** A call that ends elsewhere is never reported here, so the oldest are forgotten. */
+const MAX_KEYS = 10_000;
+
+interface Streak {
+  readonly count: number;
+  readonly sinceMs: number;
+}
+
+export interface PacedCall {
+  readonly key: string;
+  /** A service may serve its compensations, and still return only 429 to its steps. */
+  readonly isCompensation?: boolean | undefined;
+}
+
+export interface Streaks {
+  readonly record: (call: PacedCall, result: CallResult) => void;
+  readonly countOf: (key: string) => number;
+  /** For how long the service has returned only 429, to all steps or to this call. */
+  readonly stalledMs: (key: string) => number;
+}
+
+export function createStreaks(): Streaks {
+  const ofCalls = new Map<string, Streak>();
+  let ofService: Streak | undefined;
+  let unluckyServedAtMs = -Infinity;
+  const countOf = (key: string): number => ofCalls.get(key)?.count ?? 0;
+
+  return {
+    countOf,
+    record: (call, result) => (result === 'limited' ? extend(call) : end(call)),
+    stalledMs(key) {
+      const ofCallMs = Math.min(
+        ageOf(ofCalls.get(key), STALLED_AFTER.call),
+        performance.now() - unluckyServedAtMs,
+      );
+      return Math.max(ofCallMs, ageOf(ofService, STALLED_AFTER.service));
+    },
+  };
+
+  function extend({ key, isCompensation }: PacedCall): void {
+    if (!isCompensation) ofService = longer(ofService);
+    ofCalls.set(key, longer(ofCalls.get(key)));
+    const [oldest = ''] = ofCalls.keys();
+    if (ofCalls.size > MAX_KEYS) ofCalls.delete(oldest);
+  }
+
+  function end({ key, isCompensation }: PacedCall): void {
+    if (!isCompensation) ofService = undefined;
+    if (countOf(key) >= UNLUCKY_AFTER) unluckyServedAtMs = performance.now();
+    ofCalls.delete(key);
+  }
+}
+
+const longer = (streak: Streak | undefined): Streak => ({
+  count: (streak?.count ?? 0) + 1,
+  sinceMs: streak?.sinceMs ?? performance.now(),
+});
+
+const ageOf = (streak: Streak | undefined, leastCount: number): number =>
+  streak !== undefined && streak.count >= leastCount ? performance.now() - streak.sinceMs : 0;

@@ -1,0 +1,172 @@
+/** Runs the real pacing against a service, on a fake clock. Temporal's queue and the workflow's start-overs are modelled. */
+import { setMaxListeners } from 'node:events';
+import { syncBuiltinESMExports } from 'node:module';
+import { install } from '@sinonjs/fake-timers';
+import { asyncLocalStorage } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { createRandom } from '../../hammer/random.js';
+import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
+import { callAtPace } from '../../src/pacing/paced-call.js';
+import type { Overflow } from '../../src/saga/model/index.js';
+
+const POLLS = 3;
+const STEP_TIMEOUT_MS = 10_000;
+const STALLED_DEADLINES = 2.4;
+
+/** Resolves to false for a 429. */
+export type Serve = (key: string) => boolean | Promise<boolean>;
+
+export interface Scenario {
+  /** Called on the fake clock, which starts at 0. */
+  readonly service: () => Serve;
+  readonly steps: readonly Step[];
+  readonly isPayment?: boolean;
+  readonly workers?: number;
+  readonly retryAfterMs?: number;
+  readonly deadlineMs?: number;
+  readonly seed?: string;
+}
+
+export interface Step {
+  readonly key: string;
+  readonly atMs: number;
+}
+
+export interface EndedStep extends Step {
+  readonly isDone: boolean;
+  readonly elapsedMs: number;
+}
+
+export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+export const arrivals = (name: string, count: number, perSecond: number, fromMs = 0): Step[] =>
+  Array.from({ length: count }, (_, n) => ({
+    key: `${name} ${n}`,
+    atMs: fromMs + (n * 1_000) / perSecond,
+  }));
+
+export async function simulate(scenario: Scenario) {
+  const clock = install({ toFake: ['setTimeout', 'clearTimeout', 'performance'], loopLimit: 1e6 });
+  syncBuiltinESMExports();
+  try {
+    const [result] = await Promise.all([run(scenario), clock.runAllAsync()]);
+    return result;
+  } finally {
+    clock.uninstall();
+    syncBuiltinESMExports();
+  }
+}
+
+async function run(scenario: Scenario) {
+  const { isPayment = false, retryAfterMs = 1_000, deadlineMs = 300_000 } = scenario;
+  const random = createRandom(scenario.seed ?? '1', 'pacing');
+  const hop = () => sleep(random.between(5, 40));
+  const serve = scenario.service();
+  const { signal } = new AbortController();
+  setMaxListeners(0, signal);
+  const workers = Array.from({ length: scenario.workers ?? 1 }, () =>
+    createOverflowQueues('orders').add(
+      'service',
+      { url: '', token: '' },
+      { pacesFirstCall: isPayment },
+    ),
+  );
+  type Worker = (typeof workers)[number];
+  const queue = createTaskQueue<Worker>();
+  let rejections = 0;
+
+  for (let n = 0; n < POLLS; n += 1) for (const worker of workers) void poll(worker);
+  const steps = await Promise.all(
+    scenario.steps.map(async (step): Promise<EndedStep> => {
+      await sleep(step.atMs);
+      return { ...step, isDone: await runStep(step), elapsedMs: performance.now() - step.atMs };
+    }),
+  );
+  return { steps, rejections, seconds: performance.now() / 1_000 };
+
+  async function poll(worker: Worker) {
+    for (;;) {
+      await worker.limit!.throttle.takePollTurn(signal);
+      await queue.poll(worker);
+    }
+  }
+
+  async function runStep({ key, atMs }: Step) {
+    for (;;) {
+      const failure = await attempt(workers[random.between(0, workers.length - 1)]!, 'orders', key);
+      if (failure === undefined) return true;
+      const { taskQueue, delayMs, stalledMs } = failure.details![0] as Overflow;
+      if (Math.min(stalledMs, performance.now() - atMs) >= STALLED_DEADLINES * deadlineMs)
+        return false;
+      await sleep(delayMs);
+      if (await runInQueue(taskQueue, key)) return true;
+    }
+  }
+
+  async function runInQueue(taskQueue: string, key: string) {
+    const endMs = performance.now() + deadlineMs;
+    while (performance.now() < endMs) {
+      const worker = await queue.schedule(endMs - performance.now());
+      if (worker === undefined) break;
+      if ((await attempt(worker, taskQueue, key)) === undefined) return true;
+      await sleep(retryAfterMs || 1_000);
+    }
+    return false;
+  }
+
+  /** @returns the activity's failure, if it has one. */
+  async function attempt(worker: Worker, taskQueue: string, key: string) {
+    await hop();
+    const canOverflow = taskQueue === 'orders';
+    const context = {
+      signal,
+      canOverflow,
+      timeoutMs: STEP_TIMEOUT_MS,
+      retryDelayMs: () => undefined,
+    };
+    const send = async () => {
+      await hop();
+      const isServed = await serve(key);
+      if (!isServed) rejections += 1;
+      return { status: isServed ? 201 : 429, retryAfterMs } as never;
+    };
+    try {
+      await asyncLocalStorage.run({ info: { taskQueue, attempt: 1 } } as never, () =>
+        callAtPace(worker, context, { key, label: key, send }),
+      );
+      return undefined;
+    } catch (error) {
+      if (error instanceof ApplicationFailure) return error;
+      throw error;
+    }
+  }
+}
+
+/** Matches tasks with polls, oldest first. */
+function createTaskQueue<Worker>() {
+  const tasks = new Set<(worker: Worker) => void>();
+  const polls: (() => Worker)[] = [];
+  const match = () => {
+    const [task] = tasks;
+    if (task !== undefined && polls.length > 0) task(polls.shift()!());
+  };
+  return {
+    poll: (worker: Worker) =>
+      new Promise<void>((resolve) => {
+        polls.push(() => (resolve(), worker));
+        match();
+      }),
+    /** @returns the worker that takes the task, or undefined after the timeout. */
+    schedule: (timeoutMs: number) =>
+      new Promise<Worker | undefined>((resolve) => {
+        const timer = setTimeout(() => end(), timeoutMs);
+        function end(worker?: Worker) {
+          clearTimeout(timer);
+          tasks.delete(end);
+          resolve(worker);
+        }
+        tasks.add(end);
+        match();
+      }),
+  };
+}
