@@ -96,6 +96,18 @@ groups:
           summary: 'No order gets past the {{ $labels.step }} step.'
           runbook: docs/operations.md#servicefails
 
+      - alert: StepsWaitForLimit
+        # The histogram's bounds are 10, 100 and 1000 s. A step leaves the queue after STEP_DEADLINE_MS, and joins it again.
+        # So if that deadline is 100 s or less, compare with 10.
+        expr: >-
+          histogram_quantile(0.9, sum by (le, task_queue)
+          (rate(temporal_activity_schedule_to_start_latency_seconds_bucket{task_queue=~".+/overflow/.+"}[5m]))) > 100
+        for: 2m
+        labels: { severity: warn }
+        annotations:
+          summary: 'Steps wait for minutes in {{ $labels.task_queue }}, because that service returns 429.'
+          runbook: docs/operations.md#stepswaitforlimit
+
       - alert: ServiceUnavailable
         # A service was down, or has not ended its wait. Only a payment expires because of the customer.
         expr: >-

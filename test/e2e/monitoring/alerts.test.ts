@@ -30,6 +30,18 @@ const needing = (attention: string): string =>
   `order_saga_orders_needing_attention{attention="${attention}"}`;
 const waits = (le: string): string =>
   `temporal_workflow_task_schedule_to_start_latency_seconds_bucket{task_queue="orders",le="${le}"}`;
+const stepWaits = (queue: string, underLimit: string): Samples =>
+  Object.fromEntries(
+    Object.entries({
+      10: NOTHING,
+      100: underLimit,
+      1000: counter([60, HOUR]),
+      '+Inf': counter([60, HOUR]),
+    }).map(([le, values]) => [
+      `temporal_activity_schedule_to_start_latency_seconds_bucket{task_queue="${queue}",le="${le}"}`,
+      values,
+    ]),
+  );
 const ofReconciler = (metric: string): string =>
   `${metric}{task_queue="orders",workflow_type="reconcileOrders"}`;
 
@@ -216,6 +228,16 @@ const CASES: readonly Case[] = [
     what: 'tasks wait for a worker',
     samples: { [waits('5')]: NOTHING },
     fired: { 3: [], 8: ['WorkersBehind'] },
+  },
+  {
+    what: 'steps wait for minutes in an overflow queue, after waits of seconds',
+    samples: stepWaits('orders/overflow/check#fraud', counter([60, 10], [0, 50])),
+    fired: { 10: [], 13: ['StepsWaitForLimit'] },
+  },
+  {
+    what: 'activities wait for minutes in the queue of another application',
+    samples: stepWaits('theirs', NOTHING),
+    fired: { 59: [] },
   },
   {
     what: 'one request in fifty fails',

@@ -103,7 +103,7 @@ describe('dashboard and alerts', () => {
 
     assert.ok(foreign.length > 0);
     assert.deepEqual(counting, []);
-    // Rules have no variables. They identify our task queues by the workflow types that run there.
+    // Rules have no variables. They identify our task queues by the workflow types that run there, or by name.
     const ofTasks = rules
       .map(({ alert, expr }) => ({ alert, ...parseQuery(expr) }))
       .filter(({ selectors }) => selectors.some(({ metric }) => isOfOneQueue(metric)));
@@ -111,7 +111,9 @@ describe('dashboard and alerts', () => {
     for (const { alert, selectors } of ofTasks) {
       const matchers = selectors.flatMap((selector) => selector.matchers);
       assert.ok(
-        matchers.some(({ label }) => label === 'workflow_type'),
+        matchers.some(
+          ({ label, value }) => label === 'workflow_type' || value.includes('/overflow/'),
+        ),
         alert,
       );
     }
@@ -208,6 +210,10 @@ describe('dashboard and alerts', () => {
 /** Scrapes every process after orders of each kind, while one order needs an operator. */
 async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Series[]> {
   const key = randomUUID();
+  // The first order passes through an overflow queue.
+  await stack.payment.faults([
+    { operation: 'charge', fault: 'error-before', status: 429, times: 1 },
+  ]);
   assert.equal((await stack.post(ORDER, { key })).status, 201);
   assert.equal((await stack.post(ORDER, { key })).status, 201);
   assert.equal((await stack.post({ ...ORDER, amount: 2_000 }, { key })).status, 409);
