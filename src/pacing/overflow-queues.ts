@@ -60,7 +60,7 @@ export function createOverflowQueues(taskQueue: string): OverflowQueues {
 }
 
 /** Whether a warning of the SDK says only that an overflow queue's worker has no workflows, as intended. */
-export const isExpectedWarning = (message: string, meta: LogMetadata = {}): boolean =>
+export const isExpectedWarning = (message: string, meta: LogMetadata): boolean =>
   message.startsWith('No workflows registered') && String(meta['taskQueue']).includes(INFIX);
 
 /** Each poll waits for a turn, so a task leaves Temporal's queue only when its call can be made. */

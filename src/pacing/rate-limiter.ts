@@ -5,11 +5,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import PQueue from 'p-queue';
 
-/**
- * These turns need no served call, and find out whether the service could serve more. They are divided by the share of 429s,
- * so that a rare one holds up little.
- */
-const PROBES_PER_SECOND = 0.5;
+/** In calls per second. These turns need no served call, and find out whether the service serves again. */
+const MIN_RATE = 0.5;
+
+/** The rate rises by this much for each call that is served per 429. So it recovers fast once 429s become rare. */
+const RECOVERY_RATE = 0.15;
 
 /** A result's weight falls to 1/e in this time. */
 const MEMORY_SECONDS = 4;
@@ -103,8 +103,7 @@ export function createRateLimiter(turnsPerServed: number): RateLimiter {
   function gapMs(): number {
     if (rejections() <= TOLERATED_429S) return 0;
     const [served, limited] = [recent.served.perSecond(), recent.limited.perSecond()];
-    const limitedShare = limited / (served + limited);
-    const rate = turnsPerServed * served + PROBES_PER_SECOND / limitedShare;
+    const rate = MIN_RATE + turnsPerServed * served + RECOVERY_RATE * (served / limited);
     return rate > MAX_RATE ? 0 : 1_000 / rate;
   }
 }

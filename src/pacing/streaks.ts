@@ -4,8 +4,8 @@ import type { CallResult } from './rate-limiter.js';
 /** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
 const STALLED_AFTER = { service: 3, call: 10 };
 
-/** If the service serves a call after this many, it is so crowded that another's longer streak may be bad luck too. */
-const UNLUCKY_AFTER = 4;
+/** If the service serves a call after this many, it is crowded, and another call's longer streak may be bad luck too. */
+const UNLUCKY_AFTER = 2;
 
 /** A call that ends elsewhere is never reported here, so the oldest are forgotten. */
 const MAX_KEYS = 10_000;

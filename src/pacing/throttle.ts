@@ -8,17 +8,19 @@ import type { RateLimiter } from './rate-limiter.js';
 import { createStreaks } from './streaks.js';
 import type { Streaks } from './streaks.js';
 
-/** A call that has had this many 429s in a row moves to the second limiter. */
-const ISOLATED_AFTER = 2;
-
 /** In the main limiter. A retry counts as a call that cannot queue. */
 const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
 
 /**
- * By which calls need a turn. More would cause more 429s at a limit. Fewer would not keep up with a service that rejects
- * a share of all calls.
+ * By which calls need a turn. `test/pacing/limits.test.ts` and `npm run bench -- --limit` show what a change does.
+ *
+ * - More `turnsPerServed` cause more 429s at a limit. Fewer do not keep up if a share of all calls gets 429.
+ * - A call moves to the second limiter after `isolatedAfter` 429s in a row. That must be soon if new calls wait behind it.
  */
-const TURNS_PER_SERVED = { allCalls: 1.7, retries: 1.1 };
+const TUNING = {
+  allCalls: { turnsPerServed: 1.7, isolatedAfter: 2 },
+  retries: { turnsPerServed: 1.15, isolatedAfter: 5 },
+};
 
 export interface PacingOptions {
   /**
@@ -44,12 +46,12 @@ export interface Throttle extends Pick<Streaks, 'record' | 'stalledMs'> {
 }
 
 export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): Throttle {
-  const turnsPerServed = TURNS_PER_SERVED[pacesFirstCall ? 'allCalls' : 'retries'];
+  const { turnsPerServed, isolatedAfter } = TUNING[pacesFirstCall ? 'allCalls' : 'retries'];
   const main = createRateLimiter(turnsPerServed);
   const isolated = createRateLimiter(turnsPerServed);
   const streaks = createStreaks();
   const limiterOf = (key: string): RateLimiter =>
-    streaks.countOf(key) < ISOLATED_AFTER ? main : isolated;
+    streaks.countOf(key) < isolatedAfter ? main : isolated;
 
   return {
     takePollTurn: (signal) => main.takeTurn(PRIORITIES.queued, signal),

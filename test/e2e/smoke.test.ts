@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { ORDER, SOLD_OUT } from '../faults/orders.js';
 import { sharedStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
@@ -29,4 +30,11 @@ describe('an order over HTTP, on the servers of npm start,', () => {
       assert.deepEqual(await stack.inventory.kinds(orderId), inventory);
     });
   }
+
+  it('has logged no warning about its overflow queues', async () => {
+    const log = await readFile(`${stack.env['DATA_DIR']!}/logs/app.log`, 'utf8');
+
+    assert.match(log, /worker is running/);
+    assert.doesNotMatch(log, /"level":40.*overflow/);
+  });
 });

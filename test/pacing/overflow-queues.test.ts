@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ActivitySlotInfo, CustomSlotSupplier, TunerHolder } from '@temporalio/worker';
-import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
+import { createOverflowQueues, isExpectedWarning } from '../../src/pacing/overflow-queues.js';
 
 describe('an overflow queue', () => {
   it('stops polling while 300 tasks run, and goes on when one ends', async () => {
@@ -22,5 +22,14 @@ describe('an overflow queue', () => {
 
     slots.releaseSlot({ slotInfo, permit: {} });
     assert.equal(await state(), 'polls');
+  });
+
+  it('is expected to have no workflows, unlike the main queue', () => {
+    const warning = 'No workflows registered, not polling for workflow tasks';
+    const overflow = { taskQueue: 'orders/overflow/payment' };
+
+    assert.equal(isExpectedWarning(warning, overflow), true);
+    assert.equal(isExpectedWarning(warning, { taskQueue: 'orders' }), false);
+    assert.equal(isExpectedWarning('Activity failed', overflow), false);
   });
 });

@@ -4,14 +4,14 @@ import { mock } from 'node:test';
 import { createThrottle } from '../../src/pacing/throttle.js';
 import type { Throttle, Turn } from '../../src/pacing/throttle.js';
 
-describe('the pace of the calls to a service', () => {
+describe('the throttle of a service', () => {
   let nowMs: number;
   let throttle: Throttle;
   let ending: AbortController;
   beforeEach(() => {
     nowMs = 1;
     mock.method(performance, 'now', () => nowMs);
-    throttle = createThrottle();
+    throttle = createThrottle({ pacesFirstCall: true });
     ending = new AbortController();
   });
   afterEach(() => {
@@ -20,10 +20,16 @@ describe('the pace of the calls to a service', () => {
   });
 
   const limit = (key: string, times = 1) => {
-    for (let n = 0; n < times; n += 1) throttle.slowDown({ key }, (nowMs += 1));
+    for (let n = 0; n < times; n += 1) {
+      nowMs += 1;
+      throttle.record({ key }, 'limited');
+    }
   };
   const limitMany = (count: number) => {
     for (let n = 0; n < count; n += 1) limit(`order ${n}`);
+  };
+  const serve = (count: number) => {
+    for (let n = 0; n < count; n += 1) throttle.record({ key: `order ${n}` }, 'served');
   };
   const turn = (change: Partial<Turn> = {}) =>
     throttle.takeTurn({
@@ -53,27 +59,19 @@ describe('the pace of the calls to a service', () => {
     return served;
   }
 
-  it('holds up no call before the first 429', async () => {
+  it('holds up no call for a few 429s', async () => {
+    limitMany(15);
+
     assert.equal(await admitted(), 300);
   });
 
-  it('falls with each 429, and rises with each success', async () => {
-    limit('first');
-    const first = await admitted();
-    limitMany(12);
-    const slowed = await admitted();
-    for (let n = 0; n < 20; n += 1) throttle.speedUp({ key: 'any' });
+  it('stays above what is served, however many calls get 429', async () => {
+    limitMany(500);
+    assert.equal(await admitted(), 1);
 
-    assert.ok(first < 30 && slowed < 6, `${first}, ${slowed}`);
-    assert.ok((await admitted()) > slowed);
-  });
-
-  it('counts the calls that were in flight together once', async () => {
-    const sentMs = nowMs;
-    nowMs += 10;
-    for (let n = 0; n < 100; n += 1) throttle.slowDown({ key: `order ${n}` }, sentMs);
-
-    assert.ok((await admitted()) > 15);
+    // Ten a second, over the four seconds that count.
+    serve(40);
+    assert.equal(await admitted(), 18);
   });
 
   it('ends 20 seconds after the last new call’s 429, although some calls stay limited', async () => {
@@ -86,7 +84,8 @@ describe('the pace of the calls to a service', () => {
   });
 
   it('serves a refund before the backlog, and the backlog before a new order', async () => {
-    limit('first');
+    limitMany(100);
+    serve(100);
 
     const served = await orderOf({
       first: turn(),
@@ -99,7 +98,10 @@ describe('the pace of the calls to a service', () => {
   });
 
   it('repeats the call with the fewest 429s first', async () => {
-    limit('often', 5);
+    limitMany(100);
+    limitMany(100);
+    serve(100);
+    limit('often', 20);
     limit('seldom', 3);
 
     const served = await orderOf({
@@ -126,9 +128,19 @@ describe('the pace of the calls to a service', () => {
     nowMs += 5_000;
     assert.equal(throttle.stalledMs('any'), 0);
     limit('blocked', 10);
-    throttle.speedUp({ key: 'refund', isCompensation: true });
+    throttle.record({ key: 'refund', isCompensation: true }, 'served');
     assert.equal(throttle.stalledMs('any'), 5_011);
-    throttle.speedUp({ key: 'other' });
+    throttle.record({ key: 'other' }, 'served');
     assert.deepEqual(['any', 'unlucky', 'blocked'].map(throttle.stalledMs), [0, 0, 9]);
+  });
+
+  it('does not count a call as stalled while others are served after repeated 429s', () => {
+    limit('waiting', 10);
+    limit('unlucky', 2);
+    nowMs += 60_000;
+    throttle.record({ key: 'unlucky' }, 'served');
+    nowMs += 1_000;
+
+    assert.equal(throttle.stalledMs('waiting'), 1_000);
   });
 });

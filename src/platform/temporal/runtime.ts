@@ -1,5 +1,5 @@
 import { Runtime } from '@temporalio/worker';
-import type { LogMetadata, TelemetryOptions } from '@temporalio/worker';
+import type { LogLevel, LogMetadata, TelemetryOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 
 /**
@@ -10,22 +10,22 @@ import type { FastifyBaseLogger } from 'fastify';
 export function installRuntime(
   logger: FastifyBaseLogger,
   telemetryOptions: TelemetryOptions,
-  isExpected: (warning: string, meta?: LogMetadata) => boolean,
+  isExpected: (warning: string, meta: LogMetadata) => boolean,
 ): void {
+  const log = (level: LogLevel, message: string, meta: LogMetadata = {}): void => {
+    const shownAs = level === 'WARN' && isExpected(message, meta) ? 'DEBUG' : level;
+    logger[shownAs.toLowerCase() as Lowercase<LogLevel>](meta, message);
+  };
   Runtime.install({
     // Otherwise the SDK's native code prints plain text.
     telemetryOptions: { ...telemetryOptions, logging: { forward: {} } },
     logger: {
-      log: (level, message, meta) => {
-        const method = level.toLowerCase() as 'trace' | 'debug' | 'info' | 'warn' | 'error';
-        logger[method](meta ?? {}, message);
-      },
-      trace: (message, meta) => logger.trace(meta ?? {}, message),
-      debug: (message, meta) => logger.debug(meta ?? {}, message),
-      info: (message, meta) => logger.info(meta ?? {}, message),
-      warn: (message, meta) =>
-        logger[isExpected(message, meta) ? 'debug' : 'warn'](meta ?? {}, message),
-      error: (message, meta) => logger.error(meta ?? {}, message),
+      log,
+      trace: (message, meta) => log('TRACE', message, meta),
+      debug: (message, meta) => log('DEBUG', message, meta),
+      info: (message, meta) => log('INFO', message, meta),
+      warn: (message, meta) => log('WARN', message, meta),
+      error: (message, meta) => log('ERROR', message, meta),
     },
     // The process stops the worker itself, once, however many signals arrive.
     shutdownSignals: [],

@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import { createRandom } from '../../hammer/random.js';
+import { tokenBucket } from '../../hammer/token-bucket.js';
+import { arrivals, simulate, sleep } from './simulation.js';
+import type { EndedStep } from './simulation.js';
+
+// All times are on a fake clock, so each figure is the same in every run.
+const atMost = (value: number, bound: number) => assert.ok(value <= bound, `${value} > ${bound}`);
+const isHealthy = (key: string) => key.startsWith('healthy');
+const cancelled = (steps: readonly EndedStep[]) => steps.filter(({ isDone }) => !isDone).length;
+const slowestHealthyMs = (steps: readonly EndedStep[]) =>
+  Math.max(...steps.filter(({ key }) => isHealthy(key)).map(({ elapsedMs }) => elapsedMs));
+
+/** What the simulation's network takes for a step that never waits. */
+const AT_ONCE_MS = 80;
+
+function fixedWindow(calls: number, windowMs: number) {
+  const counts: number[] = [];
+  return () => {
+    const window = Math.floor(performance.now() / windowMs);
+    counts[window] = (counts[window] ?? 0) + 1;
+    return counts[window] <= calls;
+  };
+}
+
+function concurrency(slots: number, callMs: number) {
+  let running = 0;
+  return async () => {
+    if (running === slots) return false;
+    running += 1;
+    await sleep(callMs);
+    running -= 1;
+    return true;
+  };
+}
+
+for (const isPayment of [true, false]) {
+  describe(`the pace of ${isPayment ? 'payments' : 'a check or a step'}`, () => {
+    for (const workers of [1, 2]) {
+      it(`keeps a token bucket busy, with ${workers} of the workers`, async () => {
+        const { steps, seconds, rejections } = await simulate({
+          isPayment,
+          workers,
+          service: () => tokenBucket(4),
+          steps: arrivals('order', 240, 20),
+        });
+
+        assert.equal(cancelled(steps), 0);
+        atMost(seconds / 60, 1.1);
+        atMost(rejections / 240, workers === 1 ? 1.5 : 2);
+      });
+    }
+
+    it('uses most of a fixed window of 100 calls per 10 seconds', async () => {
+      const { steps } = await simulate({
+        isPayment,
+        workers: 2,
+        service: () => fixedWindow(100, 10_000),
+        steps: arrivals('order', 1_200, 100),
+      });
+
+      const inTenWindows = steps.filter(({ atMs, elapsedMs }) => atMs + elapsedMs < 100_000);
+      assert.equal(cancelled(steps), 0);
+      assert.ok(inTenWindows.length >= 850, String(inTenWindows.length));
+    });
+
+    it('keeps a service busy that takes three calls at a time', async () => {
+      const { steps, seconds } = await simulate({
+        isPayment,
+        service: () => concurrency(3, 2_000),
+        steps: arrivals('order', 60, 20),
+      });
+
+      assert.equal(cancelled(steps), 0);
+      atMost(seconds / 40, 1.3);
+    });
+
+    it('keeps up while 40 % of all calls get 429', async () => {
+      const random = createRandom('1', 'share');
+      const { steps } = await simulate({
+        isPayment,
+        service: () => () => !random.chance(0.4),
+        steps: arrivals('order', 300, 5),
+      });
+
+      assert.equal(cancelled(steps), 0);
+      atMost(steps.filter(({ elapsedMs }) => elapsedMs > 15_000).length / 300, 0.05);
+    });
+
+    it('delays no order for five that always get 429, and ends those', async () => {
+      const { steps } = await simulate({
+        isPayment,
+        deadlineMs: 20_000,
+        service: () => isHealthy,
+        steps: [...arrivals('limited', 5, 20), ...arrivals('healthy', 300, 2)],
+      });
+
+      assert.equal(cancelled(steps), 5);
+      atMost(slowestHealthyMs(steps), AT_ONCE_MS);
+      atMost(Math.max(...steps.map(({ elapsedMs }) => elapsedMs)), 100_000);
+    });
+
+    it('cancels no unlucky order in a sale of 15 deadlines', async () => {
+      const { steps } = await simulate({
+        isPayment,
+        deadlineMs: 20_000,
+        service: () => tokenBucket(2),
+        steps: arrivals('order', 600, 5),
+      });
+
+      assert.equal(cancelled(steps), 0);
+    });
+
+    it('seldom calls a service that serves nothing, and ends its orders', async () => {
+      const { steps, seconds, rejections } = await simulate({
+        isPayment,
+        service: () => () => false,
+        steps: arrivals('order', 100, 20),
+      });
+
+      assert.equal(cancelled(steps), 100);
+      atMost(rejections / seconds, 1);
+    });
+  });
+}
+
+describe('a check with a limit per customer', () => {
+  const limits = { 'no call': () => () => false, 'one call a second': () => tokenBucket(1) };
+  for (const [what, createLimit] of Object.entries(limits)) {
+    it(`delays no other customer while it allows one of them ${what}`, async () => {
+      const { steps } = await simulate({
+        workers: 2,
+        service() {
+          const mayCall = createLimit();
+          return (key) => isHealthy(key) || mayCall();
+        },
+        steps: [...arrivals('limited', 80, 4), ...arrivals('healthy', 40, 1, 20_000)],
+      });
+
+      atMost(slowestHealthyMs(steps), AT_ONCE_MS);
+    });
+  }
+});
