@@ -33,6 +33,12 @@ const DEFAULT_DELAY_MS = 500;
 /** The share of an attempt's time that waiting may take. The call needs the rest. */
 const WAITING_SHARE = 0.5;
 
+/**
+ * Up to this many 429s, a step goes back into the overflow queue as a new activity. A retry would count as an attempt,
+ * and a payment with several attempts is read before its commit, which spends the allowance. But retries add no history.
+ */
+const MAX_UNCOUNTED_429S = 6;
+
 export interface Limit {
   readonly throttle: Throttle;
   /** The task queue for steps that wait for this service. Workers take its tasks at the service's pace. */
@@ -64,7 +70,7 @@ export async function callAtPace(
   const { taskQueue, isLocal } = activityInfo();
   const { signal, canOverflow, timeoutMs = 0 } = attempt;
   const waitMs = timeoutMs * WAITING_SHARE;
-  if (taskQueue === limit.overflowQueue) return callInTurn(limit.throttle, attempt, call, waitMs);
+  if (taskQueue === limit.overflowQueue) return callInTurn(limit, attempt, call, waitMs);
   const { key } = call;
   const hasTurn = await limit.throttle.takeTurn(
     canOverflow || isLocal
@@ -79,15 +85,16 @@ export async function callAtPace(
 }
 
 /**
- * Sends the call of a task from the overflow queue. It repeats a 429 within the attempt, because Temporal's retry would
- * go to the back of the queue.
+ * Sends the call of a task from the overflow queue. It repeats a 429 within the attempt, so that the step keeps
+ * its place.
  */
 async function callInTurn(
-  throttle: Throttle,
+  limit: Limit,
   attempt: StepAttempt,
   call: Call,
   waitMs: number,
 ): Promise<ServiceResponse> {
+  const { throttle } = limit;
   const { signal } = attempt;
   const endMs = performance.now() + waitMs;
   let response: ServiceResponse | undefined;
@@ -105,7 +112,11 @@ async function callInTurn(
     if (performance.now() + delayMs >= endMs) break;
     await sleep(delayMs, undefined, { signal });
   }
-  throw retried(attempt, messageOf(call, response), response?.retryAfterMs);
+  const message = messageOf(call, response);
+  if (response === undefined || throttle.countOf(call.key) > MAX_UNCOUNTED_429S) {
+    throw retried(attempt, message, response?.retryAfterMs);
+  }
+  throw overflowed(limit, call.key, message, delayAfter(response));
 }
 
 async function sendAndReport(throttle: Throttle, call: Call): Promise<ServiceResponse> {

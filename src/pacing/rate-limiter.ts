@@ -9,10 +9,10 @@ import PQueue from 'p-queue';
 const MIN_RATE = 0.5;
 
 /** The rate rises by this much for each call that is served per 429. So it recovers fast once 429s become rare. */
-const RECOVERY_RATE = 0.15;
+const RECOVERY_RATE = 0.1;
 
-/** A result's weight falls to 1/e in this time. */
-const MEMORY_SECONDS = 4;
+/** A result's weight falls to 1/e in this time. If it were longer, a new limit would cost more 429s. */
+const MEMORY_SECONDS = 2.5;
 
 /** Calls are not spaced for so few, which may be about single orders. */
 const TOLERATED_429S = 15;

@@ -18,8 +18,8 @@ const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
  * - A call moves to the second limiter after `isolatedAfter` 429s in a row. That must be soon if new calls wait behind it.
  */
 const TUNING = {
-  allCalls: { turnsPerServed: 1.7, isolatedAfter: 2 },
-  retries: { turnsPerServed: 1.15, isolatedAfter: 5 },
+  allCalls: { turnsPerServed: 1.45, isolatedAfter: 3 },
+  retries: { turnsPerServed: 1.1, isolatedAfter: 5 },
 };
 
 export interface PacingOptions {
@@ -38,7 +38,7 @@ export interface Turn {
   readonly patienceMs: number;
 }
 
-export interface Throttle extends Pick<Streaks, 'record' | 'stalledMs'> {
+export interface Throttle extends Streaks {
   /** Waits until a task may leave the overflow queue. That is also its call's turn in the main limiter. */
   readonly takePollTurn: (signal: AbortSignal) => Promise<unknown>;
   /** Waits until a call may be sent. @returns false if the turn does not come in time. @throws the signal's reason. */
@@ -54,6 +54,7 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
     streaks.countOf(key) < isolatedAfter ? main : isolated;
 
   return {
+    ...streaks,
     takePollTurn: (signal) => main.takeTurn(PRIORITIES.queued, signal),
     async takeTurn({ key, place, signal, patienceMs }) {
       const rejections = streaks.countOf(key);
@@ -66,6 +67,5 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
       limiterOf(call.key).record(result);
       streaks.record(call, result);
     },
-    stalledMs: streaks.stalledMs,
   };
 }

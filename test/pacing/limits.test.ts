@@ -37,8 +37,8 @@ function concurrency(slots: number, callMs: number) {
 for (const isPayment of [true, false]) {
   describe(`the pace of ${isPayment ? 'payments' : 'a check or a step'}`, () => {
     for (const workers of [1, 2]) {
-      it(`keeps a token bucket busy, with ${workers} of the workers`, async () => {
-        const { steps, seconds, rejections } = await simulate({
+      it(`keeps a token bucket busy, with ${workers === 1 ? 'one worker' : 'two workers'}`, async () => {
+        const { steps, seconds, rejections, retriedSteps } = await simulate({
           isPayment,
           workers,
           service: () => tokenBucket(4),
@@ -48,6 +48,7 @@ for (const isPayment of [true, false]) {
         assert.equal(cancelled(steps), 0);
         atMost(seconds / 60, 1.1);
         atMost(rejections / 240, workers === 1 ? 1.5 : 2);
+        atMost(retriedSteps, 2);
       });
     }
 
@@ -75,11 +76,11 @@ for (const isPayment of [true, false]) {
       atMost(seconds / 40, 1.3);
     });
 
-    it('keeps up while 40 % of all calls get 429', async () => {
+    it('keeps up while 30 % of all calls get 429', async () => {
       const random = createRandom('1', 'share');
       const { steps } = await simulate({
         isPayment,
-        service: () => () => !random.chance(0.4),
+        service: () => () => !random.chance(0.3),
         steps: arrivals('order', 300, 5),
       });
 

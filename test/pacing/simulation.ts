@@ -11,6 +11,7 @@ import type { Overflow } from '../../src/saga/model/index.js';
 
 const POLLS = 3;
 const STEP_TIMEOUT_MS = 10_000;
+const RETRY_AFTER_MS = 1_000;
 const STALLED_DEADLINES = 2.4;
 
 /** Resolves to false for a 429. */
@@ -22,7 +23,6 @@ export interface Scenario {
   readonly steps: readonly Step[];
   readonly isPayment?: boolean;
   readonly workers?: number;
-  readonly retryAfterMs?: number;
   readonly deadlineMs?: number;
   readonly seed?: string;
 }
@@ -58,7 +58,7 @@ export async function simulate(scenario: Scenario) {
 }
 
 async function run(scenario: Scenario) {
-  const { isPayment = false, retryAfterMs = 1_000, deadlineMs = 300_000 } = scenario;
+  const { isPayment = false, deadlineMs = 300_000 } = scenario;
   const random = createRandom(scenario.seed ?? '1', 'pacing');
   const hop = () => sleep(random.between(5, 40));
   const serve = scenario.service();
@@ -73,6 +73,7 @@ async function run(scenario: Scenario) {
   );
   type Worker = (typeof workers)[number];
   const queue = createTaskQueue<Worker>();
+  const retried = new Set<string>();
   let rejections = 0;
 
   for (let n = 0; n < POLLS; n += 1) for (const worker of workers) void poll(worker);
@@ -82,7 +83,7 @@ async function run(scenario: Scenario) {
       return { ...step, isDone: await runStep(step), elapsedMs: performance.now() - step.atMs };
     }),
   );
-  return { steps, rejections, seconds: performance.now() / 1_000 };
+  return { steps, rejections, retriedSteps: retried.size, seconds: performance.now() / 1_000 };
 
   async function poll(worker: Worker) {
     for (;;) {
@@ -92,15 +93,19 @@ async function run(scenario: Scenario) {
   }
 
   async function runStep({ key, atMs }: Step) {
-    for (;;) {
-      const failure = await attempt(workers[random.between(0, workers.length - 1)]!, 'orders', key);
-      if (failure === undefined) return true;
+    let failure = await runInMainQueue(key);
+    while (failure !== undefined) {
       const { taskQueue, delayMs, stalledMs } = failure.details![0] as Overflow;
       if (Math.min(stalledMs, performance.now() - atMs) >= STALLED_DEADLINES * deadlineMs)
         return false;
       await sleep(delayMs);
-      if (await runInQueue(taskQueue, key)) return true;
+      failure = await runInQueue(taskQueue, key);
     }
+    return true;
+  }
+
+  function runInMainQueue(key: string) {
+    return attempt(workers[random.between(0, workers.length - 1)]!, 'orders', key);
   }
 
   async function runInQueue(taskQueue: string, key: string) {
@@ -108,10 +113,12 @@ async function run(scenario: Scenario) {
     while (performance.now() < endMs) {
       const worker = await queue.schedule(endMs - performance.now());
       if (worker === undefined) break;
-      if ((await attempt(worker, taskQueue, key)) === undefined) return true;
-      await sleep(retryAfterMs || 1_000);
+      const failure = await attempt(worker, taskQueue, key);
+      if (failure === undefined || failure.nonRetryable) return failure;
+      retried.add(key);
+      await sleep(RETRY_AFTER_MS);
     }
-    return false;
+    return runInMainQueue(key);
   }
 
   /** @returns the activity's failure, if it has one. */
@@ -128,7 +135,7 @@ async function run(scenario: Scenario) {
       await hop();
       const isServed = await serve(key);
       if (!isServed) rejections += 1;
-      return { status: isServed ? 201 : 429, retryAfterMs } as never;
+      return { status: isServed ? 201 : 429, retryAfterMs: RETRY_AFTER_MS } as never;
     };
     try {
       await asyncLocalStorage.run({ info: { taskQueue, attempt: 1 } } as never, () =>

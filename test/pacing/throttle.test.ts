@@ -69,9 +69,9 @@ describe('the throttle of a service', () => {
     limitMany(500);
     assert.equal(await admitted(), 1);
 
-    // Ten a second, over the four seconds that count.
-    serve(40);
-    assert.equal(await admitted(), 18);
+    // Ten a second, over the 2.5 seconds that count.
+    serve(25);
+    assert.equal(await admitted(), 16);
   });
 
   it('ends 20 seconds after the last new call’s 429, although some calls stay limited', async () => {
@@ -98,8 +98,7 @@ describe('the throttle of a service', () => {
   });
 
   it('repeats the call with the fewest 429s first', async () => {
-    limitMany(100);
-    limitMany(100);
+    for (let round = 0; round < 4; round += 1) limitMany(100);
     serve(100);
     limit('often', 20);
     limit('seldom', 3);

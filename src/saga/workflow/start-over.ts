@@ -34,7 +34,7 @@ const TEMPORAL: Scheduler = {
  *
  * | Ending         | What has happened                              | In the main queue | In an overflow queue         |
  * | -------------- | ---------------------------------------------- | ----------------- | ---------------------------- |
- * | an `Overflow`  | A worker has found the service at its limit    | Move to its queue | (does not occur)             |
+ * | an `Overflow`  | A worker has found the service at its limit    | Move to its queue | Join the queue again         |
  * | `limited`      | The last attempt has met a limit               | Start over        | Start over                   |
  * | `queued`       | No attempt has begun                           | Start over        | Start over                   |
  * | `cut-off`      | The deadline came during the first attempt     | Last chance       | Start over                   |
