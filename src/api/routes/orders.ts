@@ -6,25 +6,19 @@ import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
 import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
 import { isPaymentPending } from '../../orders/steps.js';
 import { PRIVATE_FIELDS } from '../../orders/store/order-rows.js';
-import { activeNames } from '../../platform/downstream/shop-services.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
+import { orderOf } from '../orders/order-input.js';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
 import type { OrderRules } from '../orders/order-limits.js';
 import { invalid } from '../problems.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { OrderResponse } from '../schemas/documents.js';
-import { inFieldOrder, isShopId, requireDistinctSkus } from '../schemas/items.js';
-import {
-  DEFAULT_CURRENCY,
-  DEFAULT_ITEMS,
-  DEFAULT_PAYMENT_METHOD,
-  placeOrderBody,
-  PlaceOrderBody,
-} from '../schemas/place-order.js';
+import { isShopId, requireDistinctSkus } from '../schemas/items.js';
+import { placeOrderBody, PlaceOrderBody } from '../schemas/place-order.js';
 import type { RouteContext } from './context.js';
 
 // 201 and 202 share a schema, because many generated clients read every success into one type.
@@ -91,10 +85,12 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
-      const texts = (await isOn('responseVersion2')) && ({ responseVersion: 2 } as const);
+      const responseVersion = (await isOn('responseVersion2')) ? 2 : undefined;
+      const inputOf = (id: string): Order =>
+        orderOf(body, { orderId: id, tenant, responseVersion }, rules);
       // The key becomes the workflow ID in src/saga/client/start/key.ts. `settle` in idempotent-start.ts, beside it,
       // decides what a repeat gets. `startWorkflow` in src/saga/client/temporal/runs.ts has Temporal reject a duplicate.
-      return reply.startOnce(orders, (id) => ({ ...orderOf(body, id, tenant, rules), ...texts }), {
+      return reply.startOnce(orders, inputOf, {
         columns: PRIVATE_FIELDS.toColumns(body),
         whileWaiting: async (order) => (isPaymentPending(order) ? payments.actionOf(order) : {}),
       });
@@ -134,25 +130,4 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
 function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
   const body = placeOrderBody(maxAmount);
   return orderDefaults ? body : { ...body, required: [...body.required, ...FIELDS_WITH_DEFAULTS] };
-}
-
-/** Fills in the defaults. The fingerprint is of the body without them. */
-function orderOf(body: PlaceOrderBody, orderId: string, tenant: string, rules: OrderRules): Order {
-  const { paymentCustomer, returnUrl, description } = body;
-  const checks = activeNames(rules.shopServices.check);
-  const customSteps = activeNames(rules.shopServices.custom);
-  return {
-    orderId,
-    tenant,
-    amountMinor: body.amount,
-    currency: body.currency ?? DEFAULT_CURRENCY,
-    items: inFieldOrder(body.items ?? DEFAULT_ITEMS),
-    paymentMethod: body.paymentMethod ?? DEFAULT_PAYMENT_METHOD,
-    ...(paymentCustomer !== undefined && { paymentCustomer }),
-    ...(returnUrl !== undefined && { returnUrl }),
-    ...(description !== undefined && { description }),
-    ...(rules.payments.capture === 'manual' && { capture: 'manual' }),
-    ...(checks.length > 0 && { checks }),
-    ...(customSteps.length > 0 && { customSteps }),
-  };
 }
