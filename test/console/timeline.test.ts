@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { timelineOf } from '../../src/console/order/timeline.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 
 const at = (second: number): string => new Date(second * 1_000).toISOString();
 
@@ -29,6 +30,18 @@ const oldestFirst = (...given: Parameters<typeof timelineOf>): string[] =>
     .reverse();
 
 describe('the console’s timeline', () => {
+  it('names a fork’s step as the Web UI does', () => {
+    Object.assign(orderSaga.steps, { courier: { labels: { run: 'Book', compensate: 'Cancel' } } });
+    const steps = [step('courier', { compensationState: 'done' })];
+    const titles = oldestFirst(order('cancelled', steps), [], []);
+    Reflect.deleteProperty(orderSaga.steps, 'courier');
+
+    assert.deepEqual(titles.slice(1, 3), [
+      'Book courier succeeded',
+      'Cancel courier succeeded (compensation)',
+    ]);
+  });
+
   it('keeps the steps of an earlier release in order, although they have no times', () => {
     const interventions = [{ action: 'retry', who: 'ada', why: 'fixed', at: at(5) } as const];
     const steps = [

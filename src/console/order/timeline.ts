@@ -5,7 +5,7 @@ import { unitsInWords } from '../../domain/items.js';
 import { formatMoney } from '../../domain/money.js';
 import { reportsRejection } from '../../domain/rejections.js';
 import { isFinal } from '../../saga/model/index.js';
-import { labelsOf } from '../../workflows/order-saga.js';
+import { labelsOf, orderSaga } from '../../workflows/order-saga.js';
 import type {
   DeliveryDocument,
   OrderDocument,
@@ -249,12 +249,20 @@ const isManualCapture = ({ steps }: OrderDocument): boolean =>
 export function stepName(order: OrderDocument, { name }: StepDocument): string {
   if (name === 'payment') return isManualCapture(order) ? 'Authorization' : 'Payment';
   if (isShopStep(name)) return capitalized(shopNameOf(name));
-  return name === 'inventory' ? 'Stock reservation' : labelsOf(name).run;
+  if (name === 'capture') return 'Capture';
+  return name === 'inventory' ? 'Stock reservation' : actionOf(name, 'run');
 }
 
 export function compensationName(order: OrderDocument, { name }: StepDocument): string {
   if (isShopStep(name)) return `Reversal of ${shopNameOf(name)}`;
-  return name === 'inventory' ? 'Stock release' : verbsOf(order.steps, name).compensate;
+  if (name === 'payment') return verbsOf(order.steps, name).compensate;
+  return name === 'inventory' ? 'Stock release' : actionOf(name, 'compensate');
+}
+
+/** Names a call of a step that a fork has added, as the Web UI does: "Book shipping". */
+function actionOf(name: string, call: 'run' | 'compensate'): string {
+  const verb = orderSaga.steps[name]?.labels[call];
+  return verb === undefined ? labelsOf(name)[call] : `${verb} ${name}`;
 }
 
 /** Only the token is verified. Anyone can type any `who`, and it defaults to the token's name. */
