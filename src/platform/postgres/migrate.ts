@@ -56,7 +56,7 @@ async function addOlderOrdersToSearch(client: pg.ClientBase): Promise<void> {
 }
 
 /** The files do not change while a process runs, and every readiness probe asks. */
-const newestVersions: Partial<Record<DatabaseName, number>> = {};
+const fileVersions: Partial<Record<DatabaseName, readonly number[]>> = {};
 
 /** Reads a database's schema version, and the newest version that this release has. */
 export async function schemaVersions(
@@ -64,12 +64,14 @@ export async function schemaVersions(
   client: pg.Pool | pg.ClientBase,
 ): Promise<{ readonly has: number; readonly newest: number }> {
   const migrations = await migrationsOf(database, client);
-  const migrator = migratorOf(client, migrations);
-  const newest = (newestVersions[database] ??= await migrator.getMaxVersion());
-  const has = await migrator.getDatabaseVersion();
+  fileVersions[database] ??= (await migratorOf(client, migrations).getMigrations()).map(
+    ({ version }) => version,
+  );
+  const versions = fileVersions[database];
+  const has = await migratorOf(client, { ...migrations, versions }).getDatabaseVersion();
   // The migrator takes a table that this role may not read for a missing one. Reading it throws the real cause.
   if (has === 0) await probe(client, `select from ${migrations.table} limit 0`);
-  return { has, newest };
+  return { has, newest: Math.max(...versions) };
 }
 
 /** Several schemas may share a database. The first one has `schema_versions`, and each later one a table of its own. */

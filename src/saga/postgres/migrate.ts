@@ -12,6 +12,8 @@ import { borrow } from './borrow.js';
 export interface Migrations {
   readonly folder: URL;
   readonly table: string;
+  /** Those of the files, if the caller has read them already. */
+  readonly versions?: readonly number[];
   /** Changes a script before it runs. Its checksum stays that of the file. */
   readonly edit?: (script: string) => string;
 }
@@ -97,11 +99,9 @@ export async function applyMigrations(
  * Reads versions and applies migrations through `db`.
  * @internal
  */
-export function migratorOf(
-  db: pg.Pool | pg.ClientBase,
-  { folder, table, edit }: Migrations,
-): Postgrator {
-  return new Migrator(folder, {
+export function migratorOf(db: pg.Pool | pg.ClientBase, source: Migrations): Postgrator {
+  const { folder, table, edit } = source;
+  return new Migrator(source, {
     // The folder's path may contain characters that a glob pattern reads as wildcards.
     migrationPattern: `${fileURLToPath(folder).replaceAll(/[\\[\]{}()*?!+@]/g, '\\$&')}/*.sql`,
     driver: 'pg',
@@ -113,21 +113,33 @@ export function migratorOf(
   });
 }
 
-/** Postgrator takes a folder that it cannot read for an empty one, and so any database for up to date. */
+/** Corrects two cases in which Postgrator takes a database for up to date. */
 class Migrator extends Postgrator {
-  readonly #folder: URL;
+  readonly #source: Migrations;
 
-  constructor(folder: URL, options: Postgrator.Options) {
+  constructor(source: Migrations, options: Postgrator.Options) {
     super(options);
-    this.#folder = folder;
+    this.#source = source;
   }
 
+  /** The version before the first file that has not run. The highest may be a fork's 9000, which would hide a new 25. */
+  override async getDatabaseVersion(): Promise<number> {
+    if ((await super.getDatabaseVersion()) === 0) return 0;
+    const { rows } = await this.runQuery(`select version from ${this.#source.table}`);
+    const applied = (rows as { version: unknown }[]).map(({ version }) => Number(version));
+    const versions =
+      this.#source.versions ?? (await this.getMigrations()).map(({ version }) => version);
+    const pending = versions.filter((version) => !applied.includes(version));
+    return Math.max(0, ...applied.filter((version) => version < Math.min(...pending)));
+  }
+
+  /** A folder that cannot be read would count as empty. */
   override async getMigrations(): Promise<Postgrator.Migration[]> {
     try {
       const migrations = await super.getMigrations();
       if (migrations.length > 0) return migrations;
-      await readdir(this.#folder); // throws the cause
-      throw new Error(`${fileURLToPath(this.#folder)} has no SQL file that can be opened`);
+      await readdir(this.#source.folder); // throws the cause
+      throw new Error(`${fileURLToPath(this.#source.folder)} has no SQL file that can be opened`);
     } catch (cause) {
       throw new Error(`The migrations cannot be read: ${reasonOf(cause)}`, { cause });
     }
