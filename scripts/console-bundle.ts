@@ -3,26 +3,28 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { writeIfChanged } from './write-if-changed.js';
 
-/** A step of `npm run build`: bundles the support console, so that the page needs nothing but this server. */
 const source = fileURLToPath(new URL('../src/console/', import.meta.url));
 const target = fileURLToPath(new URL('../dist/desk/', import.meta.url));
 
-const { outputFiles } = await build({
-  entryPoints: ['tsx', 'css'].map((end) => ({ in: `${source}console.${end}`, out: 'desk' })),
-  outdir: target,
-  write: false,
-  bundle: true,
-  format: 'esm',
-  target: 'es2022',
-  minify: true,
-  // Relative paths of the sources would make the bytes depend on the checkout's location.
-  legalComments: 'none',
-  logLevel: 'warning',
-});
-for (const { path, text } of outputFiles) await writeIfChanged(pathToFileURL(path), text);
-for (const name of ['index.html', 'icon.svg']) {
-  await writeIfChanged(
-    pathToFileURL(`${target}${name}`),
-    await readFile(`${source}${name}`, 'utf8'),
-  );
+/** Bundles the support console, so that the page needs nothing but this server. */
+export async function bundleConsole(): Promise<void> {
+  const { outputFiles } = await build({
+    entryPoints: ['tsx', 'css'].map((end) => ({ in: `${source}console.${end}`, out: 'desk' })),
+    outdir: target,
+    write: false,
+    bundle: true,
+    format: 'esm',
+    target: 'es2022',
+    minify: true,
+    // Relative paths of the sources would make the bytes depend on the checkout's location.
+    legalComments: 'none',
+    logLevel: 'warning',
+  });
+  for (const { path, text } of outputFiles) await writeIfChanged(pathToFileURL(path), text);
+  for (const name of ['index.html', 'icon.svg']) {
+    await writeIfChanged(
+      pathToFileURL(`${target}${name}`),
+      await readFile(`${source}${name}`, 'utf8'),
+    );
+  }
 }

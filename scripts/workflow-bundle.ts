@@ -2,44 +2,40 @@ import { readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/**
- * A step of `npm run build`: bundles the workflows, so that a worker neither waits for a bundler nor keeps one in
- * memory. A second bundle has the tracing interceptors, which a worker without tracing does not load. A bundle is
- * rebuilt only if the workflows or the packages have changed.
- */
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
 
 const workflowsPath = join(dist, 'workflows/index.js');
 
-const BUNDLES = [
-  { name: 'workflow-bundle.js', interceptors: [] },
-  { name: 'traced-workflow-bundle.js', interceptors: [join(dist, 'workflows/traced.js')] },
-];
+/** A worker without tracing does not load the tracing interceptors. */
+export const BUNDLES = {
+  untraced: { path: join(dist, 'workflow-bundle.js'), interceptors: [] },
+  traced: {
+    path: join(dist, 'traced-workflow-bundle.js'),
+    interceptors: [join(dist, 'workflows/traced.js')],
+  },
+};
 
-async function newestChange(folder: string): Promise<number> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
-  const files = entries.filter((entry) => entry.isFile() && entry.name.endsWith('.js'));
-  const times = await Promise.all(
-    files.map(async (file) => (await stat(join(file.parentPath, file.name))).mtimeMs),
-  );
-  return Math.max(...times);
+export type BundleName = keyof typeof BUNDLES;
+
+/**
+ * Bundles the compiled workflows, so that a worker neither waits for a bundler nor keeps one in memory. A bundle is
+ * rebuilt only if the workflows or the packages have changed.
+ */
+export async function bundleWorkflows(
+  names: readonly BundleName[] = ['untraced', 'traced'],
+): Promise<void> {
+  const changedAt = await Promise.all([
+    ...['workflows', 'domain', 'saga', 'util'].map((name) => newestChange(join(dist, name))),
+    // The SDK is in the bundle, too.
+    modifiedAt(join(dist, '../node_modules/.package-lock.json')),
+  ]);
+  for (const name of names) {
+    if ((await modifiedAt(BUNDLES[name].path)) <= Math.max(...changedAt)) await writeBundle(name);
+  }
 }
 
-const changedAt = await Promise.all([
-  ...['workflows', 'domain', 'saga', 'util'].map((name) => newestChange(join(dist, name))),
-  // The SDK is in the bundle, too.
-  stat(join(dist, '../node_modules/.package-lock.json')).then(
-    ({ mtimeMs }) => mtimeMs,
-    () => 0,
-  ),
-]);
-for (const { name, interceptors } of BUNDLES) {
-  const bundlePath = join(dist, name);
-  const bundledAt = await stat(bundlePath).then(
-    ({ mtimeMs }) => mtimeMs,
-    () => 0,
-  );
-  if (bundledAt > Math.max(...changedAt)) continue;
+async function writeBundle(name: BundleName): Promise<void> {
+  const { path, interceptors } = BUNDLES[name];
   // Loading the SDK takes longer than the rest of a build that has nothing to do.
   const { bundleWorkflowCode, DefaultLogger } = await import('@temporalio/worker');
   const { code } = await bundleWorkflowCode({
@@ -50,7 +46,22 @@ for (const { name, interceptors } of BUNDLES) {
     logger: new DefaultLogger('WARN'),
   });
   // Write atomically, because a partial bundle would look up to date.
-  const unfinished = `${bundlePath}.${process.pid}`;
+  const unfinished = `${path}.${process.pid}`;
   await writeFile(unfinished, code);
-  await rename(unfinished, bundlePath);
+  await rename(unfinished, path);
 }
+
+/** Source maps count, because a new comment moves the lines of stack traces and breakpoints. */
+async function newestChange(folder: string): Promise<number> {
+  const files = (await readdir(folder, { recursive: true })).filter((file) =>
+    /\.js(\.map)?$/.test(file),
+  );
+  return Math.max(...(await Promise.all(files.map((file) => modifiedAt(join(folder, file))))));
+}
+
+/** @returns 0 for a missing file. */
+const modifiedAt = (path: string): Promise<number> =>
+  stat(path).then(
+    ({ mtimeMs }) => mtimeMs,
+    () => 0,
+  );

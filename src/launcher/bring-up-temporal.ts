@@ -14,7 +14,7 @@ import { startTemporal } from './temporal/server.js';
 export async function bringUpTemporal(
   stack: OpenStack,
   { config, dataDir, env }: StackSettings,
-  { say, signal }: LaunchOptions,
+  { say, signal, temporalConfig = [] }: LaunchOptions,
 ): Promise<Pick<ServerAddresses, 'temporalAddress' | 'temporalUiUrl'>> {
   if (config.temporalAddress !== undefined) {
     return { temporalAddress: config.temporalAddress, temporalUiUrl: config.temporalUiUrl };
@@ -49,6 +49,7 @@ export async function bringUpTemporal(
           dbFilename: temporalDatabase(dataDir),
           logFile: await logFile(dataDir, 'temporal'),
           env: { PATH: env['PATH'] ?? '', HOME: env['HOME'] ?? dirname(cli.path) },
+          dynamicConfig: temporalConfig,
           signal: stopping,
           onChild: (started) => {
             child = started;

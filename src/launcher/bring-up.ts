@@ -1,6 +1,7 @@
 import { freePort } from '../platform/http/free-port.js';
 import { bringUpDatabases } from './bring-up-databases.js';
 import { bringUpTemporal } from './bring-up-temporal.js';
+import { startBugNotices } from './bug-notices.js';
 import type { LaunchPlan } from './bundled-services.js';
 import { logFile, writeTemporalProfile } from './data-folder.js';
 import { joiningEnvironment, childEnvironment } from './environment.js';
@@ -73,6 +74,9 @@ async function bringUpProcess(
   { config, dataDir }: StackSettings,
   { programOf, say, signal }: LaunchOptions,
 ): Promise<void> {
+  // Before the start, because an open order may fail at once.
+  if (entriesOf(name).includes('worker'))
+    await startBugNotices(await logFile(dataDir, name), say, signal);
   const supervised = await stack.start(
     {
       name,

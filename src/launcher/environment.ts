@@ -132,14 +132,14 @@ export function joiningEnvironment(
   };
 }
 
-/** The whole environment of a process: the user's variables except Temporal's, plus those that join the stack. */
+/** The whole environment of a process: the user's variables except those for Temporal's connection, plus those that join the stack. */
 export function childEnvironment(
   env: Environment,
   joining: Readonly<Record<string, string>>,
 ): Record<string, string> {
   const kept = Object.entries(env).filter(
     (entry): entry is [string, string] =>
-      entry[1] !== undefined && !entry[0].startsWith('TEMPORAL_'),
+      entry[1] !== undefined && !/^TEMPORAL_(?!DEBUG$)/.test(entry[0]),
   );
   return { ...Object.fromEntries(kept), ...joining };
 }

@@ -9,7 +9,13 @@ export interface LaunchOptions {
   readonly say: (line: string) => void;
   /** Aborted when the stack is to stop. */
   readonly signal: AbortSignal;
+  /** More dynamic configuration for the embedded Temporal server, each as `name=value`. */
+  readonly temporalConfig?: readonly string[];
+  readonly onReady?: (restart: Restart) => void;
 }
+
+/** Stops those of these processes that the stack has. Their supervisors then start them again at once. */
+export type Restart = (names: readonly ProcessName[]) => Promise<void>;
 
 /** One of the app's processes. `app` is the API and the worker in one process. */
 export type AppProcess = 'app' | Exclude<ProcessName, 'temporal' | 'postgres'>;

@@ -88,6 +88,7 @@ async function run(settings: LaunchPlan, options: LaunchOptions): Promise<number
     say('Starting Postgres, Temporal, the services and the API …');
     const addresses = await bringUp(stack, settings, { ...options, signal: stopping });
     for (const line of greeting(settings, addresses)) say(line);
+    options.onReady?.(stack.restart);
     await aborted(signal);
   } catch (error) {
     if (!signal.aborted) {

@@ -1,4 +1,5 @@
 import type { StackSettings } from './environment.js';
+import type { Restart } from './launch-options.js';
 import { supervise } from './process/supervisor.js';
 import type { ProcessSpec, Supervised } from './process/supervisor.js';
 import { PROCESSES, writeStack } from './stack-file.js';
@@ -20,6 +21,7 @@ export interface OpenStack {
     env?: Record<string, string>;
     postgresFolder?: string;
   }) => Promise<void>;
+  readonly restart: Restart;
   /** Stops all processes in order. */
   readonly stop: () => Promise<void>;
 }
@@ -56,6 +58,10 @@ export function openStack(
     return writing;
   };
 
+  const supervisorsOf = (names: readonly ProcessName[]): Supervised[] => [
+    ...new Set(names.flatMap((name) => supervised.get(name) ?? [])),
+  ];
+
   return {
     start: async (spec, url) => {
       const onPid = (pid: number): Promise<void> => {
@@ -73,9 +79,12 @@ export function openStack(
       postgresFolder = facts.postgresFolder ?? postgresFolder;
       return write();
     },
+    restart: async (names) => {
+      await Promise.all(supervisorsOf(names).map((one) => one.restart()));
+    },
     stop: async () => {
       for (const group of STOP_ORDER) {
-        const running = [...new Set(group.flatMap((name) => supervised.get(name) ?? []))];
+        const running = supervisorsOf(group);
         if (running.length > 0) say(`Stopping ${running.map(({ name }) => name).join(' and ')} …`);
         await Promise.all(running.map((one) => one.stop()));
       }

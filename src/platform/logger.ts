@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { pino, stdSerializers } from 'pino';
 import type { DestinationStream, Logger } from 'pino';
 import { standardOutput } from './standard-output.js';
@@ -30,7 +31,8 @@ export function createLogger(
  * user.
  */
 function errorForLog(error: unknown): unknown {
-  if (!(error instanceof Error)) return error;
+  // Under a debugger, a workflow's error comes from the sandbox as it is.
+  if (!(error instanceof Error || types.isNativeError(error))) return error;
   const { type, message, stack, code } = stdSerializers.err(error);
   return { type, message, stack, ...(typeof code === 'string' && { code }) };
 }

@@ -13,6 +13,9 @@ const MAX_RESTART_DELAY_MS = 30_000;
 /** The restart delay doubles after each crash. It resets if the process ran this long, exited with 0 or was killed. */
 const HEALTHY_AFTER_MS = 10_000;
 
+/** A restart for new code does not wait for slow calls, which Temporal repeats, or for a debugger to detach. */
+const RESTART_GRACE_MS = 3_000;
+
 /** How often the size of a log is checked. It grows by a few MB at most in that time. */
 const LOG_INTERVAL_MS = 60_000;
 
@@ -35,6 +38,8 @@ export interface Supervised {
   readonly child: () => Child | undefined;
   /** Starts the process, and restarts it whenever it exits. */
   readonly start: () => Promise<void>;
+  /** Stops the process, and skips the delay before its next start. */
+  readonly restart: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }
 
@@ -51,6 +56,7 @@ export function supervise(
 ): Supervised {
   let child: Child | undefined;
   let watching: Promise<void> = Promise.resolve();
+  let restartRequest = new AbortController();
   // A failed rotation, as on a full disk, is retried at the next interval.
   setInterval(() => void child?.rotateLog().catch(() => undefined), LOG_INTERVAL_MS).unref();
   const startProcess = async (): Promise<void> => {
@@ -59,6 +65,12 @@ export function supervise(
       child = started;
       await onPid(started.pid);
     }, signal);
+  };
+  const backOff = async (ended: Child, exit: Exit, delayMs: number): Promise<void> => {
+    say(`${spec.name} ${describe(exit)}. Restarting in ${delayMs / 1_000} s.`);
+    for (const line of exit.signal === null ? await exitReason(ended) : []) say(`    ${line}`);
+    const early = AbortSignal.any([signal, restartRequest.signal]);
+    await sleep(delayMs, undefined, { signal: early }).catch(() => undefined);
   };
   const keepAlive = async (): Promise<void> => {
     let delayMs = RESTART_DELAY_MS;
@@ -69,16 +81,15 @@ export function supervise(
       const wasStopped = exit.signal === 'SIGKILL' || exit.code === 0;
       const wasHealthy = wasStopped || Date.now() - since >= HEALTHY_AFTER_MS;
       delayMs = wasHealthy ? RESTART_DELAY_MS : Math.min(delayMs, MAX_RESTART_DELAY_MS);
-      say(`${spec.name} ${describe(exit)}. Restarting in ${delayMs / 1_000} s.`);
-      for (const line of exit.signal === null ? await exitReason(child) : []) say(`    ${line}`);
-      await sleep(delayMs, undefined, { signal });
+      if (!restartRequest.signal.aborted) await backOff(child, exit, delayMs);
+      restartRequest = new AbortController();
       delayMs *= 2;
       try {
         await startProcess();
         say(`${spec.name} was restarted (pid ${child.pid}).`);
       } catch (error) {
         if (isAborted(signal)) return;
-        say(`${spec.name} did not start: ${reasonOf(error)}`);
+        if (!restartRequest.signal.aborted) say(`${spec.name} did not start: ${reasonOf(error)}`);
       }
     }
   };
@@ -87,10 +98,11 @@ export function supervise(
     child: () => child,
     start: async () => {
       await startProcess();
-      watching = keepAlive().catch((error: unknown) => {
-        // The signal rejects the sleep between restarts.
-        if (!signal.aborted) throw error;
-      });
+      watching = keepAlive();
+    },
+    restart: async () => {
+      restartRequest.abort();
+      await child?.stop(spec.stopSignal, RESTART_GRACE_MS);
     },
     stop: async () => {
       await child?.stop(spec.stopSignal, spec.stopGraceMs);

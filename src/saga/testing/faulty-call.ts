@@ -2,6 +2,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { activityInfo } from '@temporalio/activity';
 import { reasonOf } from '../../util/reason-of.js';
+import { isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.js';
 import { partsOf, pending, SAGA_FAILURES, stepOf } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
 import { innerFaults } from '../participant/inner-faults.js';
@@ -85,7 +86,9 @@ export async function callWithFault(
       record(true, note);
       return result;
     } catch (error) {
-      record(true, [note, `threw "${reasonOf(error)}"`].filter(Boolean).join(', '));
+      const stack = stackOf(error);
+      const [frame] = isProgrammingError(stack) ? ownFramesOf(stack) : [];
+      record(true, [note, `threw "${reasonOf(error)}"`, frame].filter(Boolean).join(', '));
       throw error;
     }
   }

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowFailedError } from '@temporalio/client';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { rootCause, TerminatedFailure } from '@temporalio/common';
+import { ownFramesOf } from '../../util/stack-trace.js';
 import { isOutcome, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.js';
 import type { Trial } from './trial.js';
@@ -76,7 +77,10 @@ async function troubleOf(
     const failed = events
       ?.map((event) => event.workflowTaskFailedEventAttributes)
       .find((attributes) => FATAL_TASK_CAUSES.has(attributes?.cause));
-    if (failed) return `the workflow task of ${type} failed: ${failed.failure?.message ?? ''}`;
+    if (!failed) continue;
+    const { message, stackTrace } = failed.failure ?? {};
+    const [frame] = ownFramesOf(stackTrace ?? '');
+    return `the workflow task of ${type} failed: ${[message, frame].filter(Boolean).join(' ')}`;
   }
   return `${type} did not end within ${TIMEOUT_MS / 1_000} s`;
 }

@@ -1,6 +1,7 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { reasonOf } from '../../util/reason-of.js';
+import { isProgrammingError, stackOf } from '../../util/stack-trace.js';
 import { allowedDelayMs, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
 import type { StepAttempt, StepContext } from '../common/index.js';
 
@@ -55,7 +56,10 @@ export async function runAttempt<T>(
   function toFailure(error: unknown): Error {
     if (error instanceof ApplicationFailure) return error;
     if (isCancelRequested()) return new CancelledFailure('Cancelled while the call was in flight');
-    return ApplicationFailure.retryable(whyFailed(error), SAGA_FAILURES.stepUnknown);
+    const failure = ApplicationFailure.retryable(whyFailed(error), SAGA_FAILURES.stepUnknown);
+    // The log and the Web UI then show the line of the bug, and not this one.
+    if (isProgrammingError(stackOf(error))) failure.stack = stackOf(error);
+    return failure;
   }
 
   function whyFailed(error: unknown): string {

@@ -1,0 +1,34 @@
+/** Reads V8's stack traces, which are all that is left of an error in a log or a history. */
+
+const FRAME = /^\s+at /;
+
+/** Node puts it before an error that leaves a sandbox: a place, its line of code and a caret. */
+const SOURCE_QUOTE = /^.*:\d+\n.*\n.*\n\n/;
+
+/** Enough to find the line and its caller. */
+const MAX_FRAMES = 3;
+
+/** `fetch` reports a network failure as a TypeError. A SyntaxError is mostly about a service's JSON. */
+const PROGRAMMING_ERROR =
+  /^(?:Type|Reference|Range|Assertion)Error\b(?!: (?:fetch failed|terminated))/;
+
+/** @returns '' if what was thrown has none. */
+export function stackOf(error: unknown): string {
+  const { stack } = Object(error) as { stack?: unknown };
+  return typeof stack === 'string' ? stack : '';
+}
+
+/** Whether the code is at fault, and not a service or the network. */
+export const isProgrammingError = (stack: string): boolean => PROGRAMMING_ERROR.test(stack);
+
+/** The error's type and message. */
+export const headlineOf = (stack: string): string =>
+  stack.replace(SOURCE_QUOTE, '').split(/\n\s+at /)[0] ?? '';
+
+/** The innermost frames outside Node and the dependencies, each like "at placeOrder (place-order.ts:17:5)". */
+export const ownFramesOf = (stack: string): string[] =>
+  stack
+    .split('\n')
+    .filter((line) => FRAME.test(line) && /:\d+/.test(line) && !/node_modules|\bnode:/.test(line))
+    .slice(0, MAX_FRAMES)
+    .map((line) => line.trim());
