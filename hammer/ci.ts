@@ -1,6 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
+import { stopWithWrappers } from '../test/support/cleanup.js';
 
 /**
  * `npm run hammer:ci`: runs one fixed seed and one derived from the commit, so that every commit
@@ -30,6 +31,7 @@ const MINUTES = { demo: '1', stripe: '3' };
 const script = fileURLToPath(new URL('./run.ts', import.meta.url));
 const stopped = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stopped.abort());
+stopWithWrappers();
 let passed = 0;
 let failed = 0;
 for (const [seed, mode] of [

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command, Option } from 'commander';
+import { cleanUpAtExit, temporaryFolder } from '../test/support/cleanup.js';
 import { copyProduct, withMutant } from './mutants/copy.js';
 import { judgeByHammer, judgeByTests, passingTests } from './mutants/judges.js';
 import type { Mutant } from './mutants/mutant.js';
@@ -46,14 +46,13 @@ const say = (line: string): void =>
     `--- ${((performance.now() - begunMs) / 1_000).toFixed()} s: ${line}\n`,
   );
 
-const folder = await mkdtemp(join(tmpdir(), 'order-saga-mutant-'));
+cleanUpAtExit('runner');
+const folder = temporaryFolder('mutant');
 try {
   process.exitCode = await tryAll(MUTANTS.filter(isSelected));
 } catch (error) {
   say((error as Error).message);
   process.exitCode = 2;
-} finally {
-  await rm(folder, { recursive: true, force: true });
 }
 
 function isSelected(mutant: Mutant): boolean {

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { stopWithWrappers } from '../test/support/cleanup.js';
 import { runAudit, untilMirrored } from './audit.js';
 import { check } from './checks/check.js';
 import { countChanges, missingCoverage } from './checks/coverage.js';
@@ -110,6 +111,7 @@ const say = (line: string): void => {
 const interrupted = new AbortController();
 setMaxListeners(0, interrupted.signal);
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => interrupted.abort());
+stopWithWrappers();
 
 // The SDK warns about every replayed history that ends in the middle of a call.
 Runtime.install({

@@ -1,8 +1,7 @@
 /** `npm run test:full`: runs every check and suite in turn, on a random seed unless TEST_SEED is set. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { concurrently } from 'concurrently';
+import { cleanUpAtExit, temporaryFolder } from './support/cleanup.js';
 
 const SCRIPTS = [
   'check',
@@ -21,7 +20,8 @@ const SCRIPTS = [
   'test:cluster',
 ];
 
-const folder = mkdtempSync(join(tmpdir(), 'order-saga-full-'));
+cleanUpAtExit('runner');
+const folder = temporaryFolder('full');
 const env = {
   TEST_SEED: process.env['TEST_SEED'] || 'random',
   TEST_RELEASES: 'all',
@@ -32,4 +32,3 @@ const { result } = concurrently(
   { maxProcesses: 1, timings: true },
 );
 await result.catch(() => (process.exitCode = 1));
-rmSync(folder, { recursive: true });

@@ -2,12 +2,13 @@
  * `tsx test/run-suite.ts <suite> [mocha options]`: builds the product and runs one suite of `suites.ts`.
  * With options, such as `--grep`, the suite runs in one process.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import pLimit from 'p-limit';
 import { groupsOf, runsAlone } from './suites.js';
-import { built, ROOT } from './support/build.js';
+import { built, MOCHA, ROOT } from './support/build.js';
+import { cleanUpAtExit } from './support/cleanup.js';
 import { startProcess } from './support/process.js';
 import { temporalCli } from './support/temporal-cli.js';
 
@@ -17,12 +18,11 @@ interface Result {
   readonly failures: string;
 }
 
-const MOCHA = 'node_modules/mocha/bin/mocha.js';
-
 /** One more than the cores, because a group spends about half of its time waiting. */
 const JOBS = Number(process.env['TEST_JOBS'] || availableParallelism() + 1);
 if (!Number.isInteger(JOBS) || JOBS < 1) throw new Error('TEST_JOBS must be a positive integer.');
 
+cleanUpAtExit('runner');
 const [suite = '', ...options] = process.argv.slice(2);
 const groups = groupsOf(suite);
 print(`Building, then running ${groups.flat().length} test files …`);
@@ -37,7 +37,8 @@ let finishedFiles = 0;
 
 if (options.length > 0 || groups.length === 1) {
   const args = [MOCHA, ...groups.flat(), ...options];
-  process.exitCode = spawnSync(process.execPath, args, { env, stdio: 'inherit' }).status ?? 1;
+  const mocha = spawn(process.execPath, args, { env, stdio: 'inherit' });
+  mocha.once('exit', (exitCode) => (process.exitCode = exitCode ?? 1));
 } else {
   const results = await pLimit(JOBS).map(
     groups.filter((files) => !runsAlone(files)),

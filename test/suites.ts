@@ -183,6 +183,7 @@ const SUITES = {
       'e2e/packages/app-from-git',
       'e2e/packages/other-projects',
       'e2e/packages/prisma',
+      'repo/interrupted-tests',
       'spin/',
     ],
   ],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { PlaceOrderBody } from '../../src/api/schemas/place-order.js';
 import { until } from '../support/until.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiResponse, ApiStack } from './stack.js';
@@ -365,7 +366,7 @@ describe('POST /orders rejects', () => {
     ].map(async (response) => (await response).json['detail']);
 
     assert.deepEqual(await Promise.all(details), [
-      'body has the unknown field discount. It may have userId, amount, currency, items, paymentMethod, paymentCustomer, returnUrl, description, reference, metadata',
+      `body has the unknown field discount. It may have ${Object.keys(PlaceOrderBody.properties).join(', ')}`,
       'body/items/0 has the unknown field price. It may have sku, quantity',
       'querystring has the unknown field dryRun. It must be empty',
       'body/currency is not valid. The ISO 4217 code of a currency in use, such as USD, in any case.',

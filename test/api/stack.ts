@@ -22,6 +22,7 @@ import { registerSearchAttributes } from '../../src/platform/temporal/search-att
 import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
 import { pending } from '../../src/saga/common/index.js';
 import { listenForOutcomes } from '../../src/saga/postgres/index.js';
+import { withAddedActivities } from '../support/added-steps.js';
 import { conformanceTo } from '../support/conformance.js';
 import type { Conformance } from '../support/conformance.js';
 import { boundOrders } from '../support/orders.js';
@@ -198,7 +199,7 @@ function fakeServices(): Activities {
     if (name === 'expires') throw rejection(FAILURES.waitExpired);
     throw lost();
   };
-  return {
+  return withAddedActivities({
     runCheck: shopStep,
     runCustomStep: shopStep,
     compensateCustomStep: async () => done,
@@ -225,7 +226,7 @@ function fakeServices(): Activities {
     },
     refundPayment: async () => done,
     releaseInventory: async () => done,
-  };
+  });
   /* oxlint-enable typescript/require-await */
 }
 

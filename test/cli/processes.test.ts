@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { built, ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { startProcess } from '../support/process.js';
 import { launchPayment } from './lone-service.js';
 
@@ -12,7 +12,7 @@ describe('order-saga, as a process,', () => {
 
   before(async () => {
     await built();
-    cwd = await mkdtemp(join(tmpdir(), 'order-saga-env-'));
+    cwd = temporaryFolder('env');
     await writeFile(join(cwd, 'a.env'), 'DATA_DIR=from-a # a comment\nPORT=3000\n');
     await writeFile(join(cwd, 'b.env'), 'DATA_DIR="from b"\n');
     await writeFile(join(cwd, 'bad.env'), 'PORT=http\n');

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import type { Stock } from '../../src/services/inventory/stock.js';
 import { startService } from '../services/service-harness.js';
 import type { ServiceUnderTest } from '../services/service-harness.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { startServer } from '../support/local-server.js';
 import { until } from '../support/until.js';
 import { command, jsonOf } from './command.js';
@@ -17,7 +17,7 @@ describe('order-saga stock, with counts and files,', () => {
 
   before(async () => {
     inventory = await startService('inventory', buildInventoryApp);
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-stock-'));
+    folder = temporaryFolder('stock');
   });
   beforeEach(() => inventory.pool.query('delete from stock'));
   after(async () => {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { built, ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { runProcess } from '../support/process.js';
 
 const BIN = join(ROOT, 'bin/order-saga.js');
@@ -34,7 +34,7 @@ describe('order-saga, with its streams and certificates,', () => {
 
   before(async () => {
     await built();
-    cwd = await mkdtemp(join(tmpdir(), 'order-saga-streams-'));
+    cwd = temporaryFolder('streams');
     const ORDER_SAGA_URL = `http://127.0.0.1:${await listen(server)}`;
     env = { PATH: process.env['PATH'], ORDER_SAGA_URL, ORDER_SAGA_TOKEN: 't' };
   });

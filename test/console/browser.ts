@@ -1,10 +1,10 @@
 import { existsSync, rmSync } from 'node:fs';
-import { mkdtemp, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 import type { Browser } from 'playwright-core';
+import { temporaryFolder } from '../support/cleanup.js';
 import { execute } from '../support/process.js';
 
 /** The headless shell comes first: it renders the same pages with half the work. */
@@ -50,7 +50,7 @@ async function startPackaged(): Promise<Browser> {
     );
   }
   // Unpacking takes about two seconds. It is not cached, because a killed run could leave an incomplete copy.
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-chromium-'));
+  const folder = temporaryFolder('chromium');
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   const { stdout } = await execute(process.execPath, ['--input-type=module', '--eval', UNPACK], {
     cwd: fileURLToPath(new URL('../..', import.meta.url)),

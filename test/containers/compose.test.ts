@@ -49,7 +49,7 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
   });
   after(async () => {
     await Promise.all(examples.map(stop));
-    await shop.remove();
+    shop.remove();
   });
 
   it('starts with the README’s command, and never tries to pull its own image', async function () {

@@ -1,10 +1,11 @@
 /** A copy of the checkout as a Compose project. It shares no name, port, network or setting with any other. */
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { freePort } from '../../src/platform/http/free-port.js';
+import { atExit, temporaryFolder } from '../support/cleanup.js';
 import { copyCheckout } from '../support/packages.js';
 import { execute, runProcess } from '../support/process.js';
 import type { Finished } from '../support/process.js';
@@ -68,6 +69,14 @@ export async function createProject() {
         .join(''),
     );
   await set(settings);
+  const remove = atExit(() => {
+    spawnSync(
+      'docker',
+      ['compose', 'down', '--volumes', '--remove-orphans', '--timeout', '0'],
+      options,
+    );
+    spawnSync('docker', ['image', 'rm', image], options);
+  });
 
   return {
     folder,
@@ -84,18 +93,13 @@ export async function createProject() {
     shell: (script: string): Promise<Finished> => runProcess('sh', ['-e', '-c', script], options),
     containerOf: async (service: string): Promise<Container> =>
       inspect(await compose('ps', '--all', '--quiet', service)),
-    remove: async (): Promise<void> => {
-      await compose('down', '--volumes', '--remove-orphans', '--timeout', '0');
-      // A failed build leaves no image.
-      await runProcess('docker', ['image', 'rm', image], options);
-      await rm(folder, { recursive: true, force: true });
-    },
+    remove,
   };
 }
 
 /** The working tree as a clone under `umask 077` would have it, with another name for the app's image. */
 async function strictClone(image: string): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-compose-'));
+  const folder = temporaryFolder('compose');
   await copyCheckout(folder, ':!test');
   const path = join(folder, 'docker-compose.yml');
   const text = await readFile(path, 'utf8');

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
@@ -13,6 +12,7 @@ import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
 import { ATTEMPT_OVERHEAD_MS } from '../../src/saga/model/index.js';
 import { RULES_FILE } from '../support/alerts.js';
 import { ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { CHART, helm, objectsIn, render } from './chart/helm.js';
 import {
   containerOf,
@@ -218,7 +218,7 @@ describe('the Helm chart:', () => {
   });
 
   it('renders as a copied dependency that `enabled` switches', async () => {
-    const parent = await mkdtemp(join(tmpdir(), 'order-saga-parent-'));
+    const parent = temporaryFolder('parent');
     try {
       const dependencies = [{ name: 'order-saga', version: '*', condition: 'order-saga.enabled' }];
       await writeFile(
@@ -251,7 +251,7 @@ describe('the Helm chart:', () => {
   });
 
   it('has the alerts of grafana/alerts.yaml, also as a package', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-chart-'));
+    const folder = temporaryFolder('chart');
     try {
       await helm(['package', CHART, `--destination=${folder}`]);
       const archive = join(folder, `order-saga-${packageJson.version}.tgz`);

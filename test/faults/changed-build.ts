@@ -28,7 +28,8 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
   await writeFile(file, imports + text.replaceAll(STEP, PAUSE[change]));
   await rm(join(folder, 'dist/workflow-bundle.js'));
-  await execute(process.execPath, ['--import=tsx', 'scripts/workflow-bundle.ts'], {
+  const bundle = "import('./scripts/workflow-bundle.ts').then((one) => one.bundleWorkflows())";
+  await execute(process.execPath, ['--import=tsx', '--eval', bundle], {
     cwd: folder,
   });
   return folder;

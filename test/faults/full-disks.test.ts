@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, realpath, chmod, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmod, rm } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
+import { temporaryFolder } from '../support/cleanup.js';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
 import { retried } from '../support/wire.js';
@@ -21,7 +20,7 @@ describe('faults: a disk is full', () => {
 
   before(async function () {
     this.timeout(600_000); // builds, downloads and starts on a fresh machine
-    folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-disks-')));
+    folder = temporaryFolder('disks');
     await chmod(folder, 0o711);
     [payment, temporal] = await Promise.all([
       onSmallDisk(folder, 'payment', 120),

@@ -1,4 +1,6 @@
+import { spawnSync } from 'node:child_process';
 import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
+import { atExit } from '../support/cleanup.js';
 import { execute } from '../support/process.js';
 import { proxyTo } from '../support/proxy-to.js';
 import type { Rig } from './rig.js';
@@ -31,11 +33,12 @@ export async function workerInNamespace(rig: Rig): Promise<SilentLink> {
     });
   };
   await ip(`netns add ${id}`);
+  const removeNamespace = atExit(() => spawnSync('ip', ['netns', 'del', id]));
   const proxies: TcpProxy[] = [];
   const remove = async (): Promise<void> => {
     await worker?.kill();
     await Promise.all(proxies.map((proxy) => proxy.close()));
-    await ip(`netns del ${id}`);
+    removeNamespace();
   };
   let worker: Awaited<ReturnType<Rig['another']>> | undefined;
   try {

@@ -1,11 +1,11 @@
-import { chmod, mkdtemp, realpath, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
 import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { built, ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { openPool } from '../support/postgres.js';
 import { execute } from '../support/process.js';
 import { proxyTo } from '../support/proxy-to.js';
@@ -129,7 +129,7 @@ export async function stopRigs(): Promise<void> {
 
 export async function startRig(options: RigOptions = {}): Promise<Rig> {
   await stopStack();
-  const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-faults-')));
+  const folder = temporaryFolder('faults');
   // If root runs the tests, Postgres runs as another user and needs to traverse this folder.
   await chmod(folder, 0o711);
   const own = options.servers;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startChild } from '../../src/launcher/process/child.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { until } from '../support/until.js';
 
 /** Writes numbered lines until SIGTERM, and then a last line. */
@@ -14,7 +14,7 @@ const TALKER = `
 
 describe('a long-running process', () => {
   it('keeps writing whole lines after its log is rotated, and its last output can be read', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-log-'));
+    const folder = temporaryFolder('log');
     const logFile = join(folder, 'talker.log');
     const lines = async (path = logFile) => (await readFile(path, 'utf8')).split('\n').slice(0, -1);
     const command = { command: process.execPath, args: ['-e', TALKER], env: {} };

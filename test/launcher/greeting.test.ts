@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stackSettings } from '../../src/launcher/environment.js';
 import { greeting } from '../../src/launcher/greeting.js';
 import { loadSecretFiles } from '../../src/platform/config.js';
+import { temporaryFolder } from '../support/cleanup.js';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {
@@ -45,7 +45,7 @@ describe('the greeting of npm start', () => {
   });
 
   it('shows no token that came from a file', () => {
-    const folder = mkdtempSync(join(tmpdir(), 'order-saga-greeting-'));
+    const folder = temporaryFolder('greeting');
     writeFileSync(join(folder, 'keys'), 'shop:filed-token\n');
     const { env } = process;
     try {

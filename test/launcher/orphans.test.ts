@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { access, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { access, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runningLauncher, releaseLock, takeLock } from '../../src/launcher/launcher-lock.js';
 import { stopOrphans } from '../../src/launcher/process/orphans.js';
 import { stackFile, writeStack } from '../../src/launcher/stack-file.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { living } from '../support/launched-stack.js';
 import { execute, startProcess } from '../support/process.js';
 
@@ -13,8 +13,8 @@ describe('after a launcher was killed, the next one', () => {
   let dataDir: string;
   let processes: ChildProcess[];
 
-  beforeEach(async () => {
-    dataDir = await mkdtemp(join(tmpdir(), 'order-saga-orphans-'));
+  beforeEach(() => {
+    dataDir = temporaryFolder('orphans');
     processes = [];
   });
   afterEach(async () => {

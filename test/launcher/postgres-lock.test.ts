@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { removeStaleLock } from '../../src/launcher/postgres/lock.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { startProcess } from '../support/process.js';
 
 describe('the lock file of a killed Postgres', () => {
   let folder: string;
 
-  before(async () => {
-    folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-lock-')));
+  before(() => {
+    folder = temporaryFolder('lock');
   });
   after(() => rm(folder, { recursive: true, force: true }));
 

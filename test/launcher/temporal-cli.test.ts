@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { TemporalCliOptions } from '../../src/launcher/temporal/cli-options.js';
 import { downloadBySdk } from '../../src/launcher/temporal/cli-sdk.js';
 import { findTemporalCli } from '../../src/launcher/temporal/cli.js';
+import { temporaryFolder } from '../support/cleanup.js';
 
 describe('the search for a Temporal CLI', () => {
   let folder: string;
   let said: string[];
 
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-cli-'));
+  beforeEach(() => {
+    folder = temporaryFolder('cli');
     said = [];
   });
   afterEach(() => rm(folder, { recursive: true }));

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareVersions } from '../../src/launcher/temporal/cli-version.js';
 import { oldestServerFor } from '../../src/launcher/temporal/database-version.js';
+import { temporaryFolder } from '../support/cleanup.js';
 
 describe('the oldest Temporal server that may open a database', () => {
   const banner = (version: string): string => `Temporal CLI 1.9.1 (Server ${version}, UI 2.54.1)\n`;
@@ -44,7 +44,7 @@ describe('the oldest Temporal server that may open a database', () => {
 });
 
 async function oldestWith(files: Readonly<Record<string, string>>): Promise<string | undefined> {
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-version-'));
+  const folder = temporaryFolder('version');
   try {
     for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
     return (await oldestServerFor(join(folder, 'db'), join(folder, 'log')))?.version;

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { temporalCli } from '../support/temporal-cli.js';
 
 describe("the database of Temporal's server", () => {
   let folder: string;
 
-  before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-temporal-'));
+  before(() => {
+    folder = temporaryFolder('temporal');
   });
   after(() => rm(folder, { recursive: true, force: true }));
 

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseConfig, serviceOf } from '../../src/platform/config.js';
 import { isSecret } from '../../src/platform/secret-files.js';
 import { SETTINGS, usedByProcess } from '../../src/platform/settings/index.js';
 import { temporalConfig } from '../../src/platform/temporal/connect.js';
+import { temporaryFolder } from '../support/cleanup.js';
 
 describe('a secret in a file', () => {
   let folder: string;
-  before(() => (folder = mkdtempSync(join(tmpdir(), 'order-saga-secrets-'))));
+  before(() => (folder = temporaryFolder('secrets')));
   after(() => rmSync(folder, { recursive: true }));
 
   const file = (content: string | Buffer) => {

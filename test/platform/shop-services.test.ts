@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseConfig } from '../../src/platform/config.js';
 import { SHOP_FIELD_FLAWS } from '../../src/platform/downstream/details.js';
+import { temporaryFolder } from '../support/cleanup.js';
 
 describe('ORDER_CHECKS and ORDER_STEPS', () => {
   it('keep their order, credentials, query and last slash, and use the proxy', () => {
@@ -24,7 +24,7 @@ describe('ORDER_CHECKS and ORDER_STEPS', () => {
   });
 
   it('may come from a file with one entry per line', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-steps-'));
+    const folder = temporaryFolder('steps');
     const ORDER_STEPS_FILE = join(folder, 'steps');
     await writeFile(ORDER_STEPS_FILE, '\uFEFFa=http://a.test,\r\n\r\nb=http://b.test\r\n');
 

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
+import { stepOf } from '../../src/saga/model/index.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 import { alertRules } from '../support/alerts.js';
 
 /** The customer, the bank or the shop has decided these. A new reason needs an alert, or a place here. */
 const DECISIONS = [
-  'capture-declined',
+  ...Object.keys(orderSaga.steps).flatMap((name) =>
+    Object.values(stepOf(orderSaga, name).rejections ?? {}),
+  ),
   'order-cancelled',
-  'order-rejected',
-  'out-of-stock',
-  'payment-declined',
   'payment-expired',
   // Its order has raised OrderNeedsPerson.
   'resolved-by-operator',
@@ -26,6 +27,6 @@ describe('the alert ServiceUnavailable', () => {
 
     const uncovered = Object.keys(OUTCOME_PROBLEMS).filter((reason) => !isCovered(reason));
 
-    assert.deepEqual(uncovered.sort(), DECISIONS);
+    assert.deepEqual(new Set(uncovered), new Set(DECISIONS));
   });
 });

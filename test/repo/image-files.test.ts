@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { built, ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { execute } from '../support/process.js';
 import { filesBelow } from '../support/repository.js';
 
@@ -15,7 +15,7 @@ describe('the files that the Dockerfile collects for the image', () => {
 
   before(async () => {
     await built();
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-image-'));
+    folder = temporaryFolder('image');
     image = join(folder, 'image');
     await execute(process.execPath, ['--import=tsx', 'scripts/image-files.ts', image], {
       cwd: ROOT,

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
 import pg from 'pg';
-import { applyMigrations, borrow, migrate } from '../../src/saga/postgres/index.js';
+import { applyMigrations, borrow, migrate, migratorOf } from '../../src/saga/postgres/index.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -48,6 +51,23 @@ describe("the library's migrate, with its tables in the public schema,", () => {
       );
     });
   }
+
+  it('applies a release’s new files below a fork’s higher one, and is behind until then', async () => {
+    const folder = temporaryFolder('migrations');
+    const migrations = { folder: pathToFileURL(folder), table: 'forked' };
+    const add = (version: number) =>
+      writeFileSync(`${folder}/${version}.do.sql`, `create table t${version} ()`);
+    const apply = () =>
+      borrow(database.pool, (client) => applyMigrations(client, () => Promise.resolve(migrations)));
+    const version = () => migratorOf(database.pool, migrations).getDatabaseVersion();
+    [1, 9000].forEach(add);
+    await apply();
+
+    [2, 3].forEach(add);
+    assert.deepEqual([await version(), await apply(), await version()], [1, [2, 3], 9000]);
+    [4, 9001].forEach(add);
+    assert.deepEqual([await apply(), await apply()], [[4, 9001], []]);
+  });
 
   it('keeps using tables that come later in the search path', async () => {
     assert.deepEqual(await migrateIn('"Second",public'), []);

@@ -7,6 +7,7 @@ import type { BoundSaga } from '../../src/saga/client/index.js';
 import { sagaStore } from '../../src/saga/postgres/index.js';
 import { defaultTable } from '../../src/saga/postgres/table.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { expectBug } from '../support/bugs.js';
 import { gate, startTourRig } from '../support/tour-rig.js';
 import type { TourRig } from '../support/tour-rig.js';
 import { staySaga, tourSaga } from '../support/tour-workflows.js';
@@ -166,6 +167,7 @@ describe('a saga among other code', () => {
 
   for (const args of [[], [{ id: 'a' }]]) {
     it(`names submit if it is started as a plain workflow with ${JSON.stringify(args)}`, async () => {
+      expectBug(/Start it with bindSaga/);
       const handle = await rig.client.workflow.start('bookTour', {
         taskQueue: place().taskQueue,
         workflowId: key,

@@ -4,6 +4,7 @@ import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { createTestKit, failurePoints, SagaCheckError } from '../../src/saga/testing/index.js';
 import type { TestKit, TestKitOptions } from '../../src/saga/testing/index.js';
+import { expectBug } from '../support/bugs.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
 import { tripBundle } from '../support/trip-bundle.js';
@@ -101,6 +102,28 @@ describe('the test kit', () => {
       const { check } = await open('ignores its key', { stepExecution: 'local' });
 
       await assert.rejects(check(pointNamed('lost response at step hotel')), /ignores its key/);
+    });
+
+    it('shows a bug in the workflow with its line', async () => {
+      expectBug(/Invalid duration/);
+      const input = (id: string) => ({ id, pauseMs: 'soon' as never });
+      const { check } = await open(undefined, { input });
+
+      await assert.rejects(
+        check(pointNamed('no failure')),
+        /Invalid duration.* at bookTrip .*trip-workflows\.ts:\d+/,
+      );
+    });
+
+    it('shows a bug in an activity with its line', async () => {
+      expectBug(/a planted bug/);
+      const book = () => Promise.reject(new TypeError('a planted bug'));
+      const { check } = await open(undefined, { activities: { ...services().activities, book } });
+
+      await assert.rejects(
+        check(pointNamed('no failure')),
+        /threw "a planted bug", at .*test-kit\.test\.ts:\d+/,
+      );
     });
 
     const PLANTED = [
@@ -207,6 +230,7 @@ describe('the test kit', () => {
     });
 
     it('reports a repair workflow that is not exported', async () => {
+      expectBug(/forgotten/);
       const { check } = await open(undefined, { saga: { ...tripSaga, repair: 'forgotten' } });
 
       await assert.rejects(check(pointNamed('terminate at step flight')), /forgotten.*export/s);

@@ -4,6 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { BoundSaga } from '../../src/saga/client/index.js';
 import { defineSaga } from '../../src/saga/common/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { expectBug } from '../support/bugs.js';
 import { taskFailureOf } from '../support/order-runs.js';
 import { anInput } from '../support/orders.js';
 import { withOwnWorkflows } from '../support/own-workflows.js';
@@ -28,6 +29,7 @@ describe('a user’s saga', () => {
     Promise.resolve(calls.push(call)).then(() => result);
 
   before(async () => {
+    expectBug(...Object.values(MISTAKES));
     // Without the plugin, as when a user has forgotten it.
     const activities = {
       double: ({ key, value }: { key: string; value: number }) =>

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { fileOfPackage } from '../support/debian-package.js';
 import { execute } from '../support/process.js';
 
@@ -23,7 +23,7 @@ describe('the Spin model of a stuck call', () => {
 
   /** @returns the verifier's report. Its exit code says nothing. */
   async function verify(...defines: string[]): Promise<string> {
-    const cwd = await mkdtemp(join(tmpdir(), 'order-saga-spin-'));
+    const cwd = temporaryFolder('spin');
     const options = { cwd, env: { PATH: process.env['PATH'] } };
     try {
       await writeFile(join(cwd, 'model.pml'), MODEL);

@@ -1,15 +1,17 @@
 import fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
 import { stopRigs } from '../faults/rig.js';
+import { cleanUpAtExit } from './cleanup.js';
 import { loadApiStart } from './orders.js';
 import { noteTest } from './ran-tests.js';
 import { stopPostgres } from './postgres.js';
 import { SEED } from './seed.js';
-import { noteRunner } from './selection.js';
+import { noteRunner } from './runner.js';
 import { stopStack } from './stack.js';
 import { stopTemporal } from './temporal.js';
 import { removeTestServer } from './time-skipping-server.js';
 
+cleanUpAtExit('tests');
 fc.configureGlobal({ seed: SEED });
 
 export async function mochaGlobalSetup(this: Runner): Promise<void> {

@@ -1,10 +1,10 @@
 /** Packs and installs a package as a user does, outside the checkout. */
 import { existsSync } from 'node:fs';
-import { chmod, cp, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, cp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from './build.js';
+import { temporaryFolder } from './cleanup.js';
 import { execute } from './process.js';
 
 /** PATH without the checkout's programs, so that a package cannot use our compiler. */
@@ -27,7 +27,7 @@ export async function runIn(cwd: string, program: string, ...args: string[]): Pr
 
 /** An npm project without dependencies, in a temporary folder. */
 export async function createProject(): Promise<Project> {
-  const folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-project-')));
+  const folder = temporaryFolder('project');
   // Under root, Postgres runs as another user and must get through.
   await chmod(folder, 0o711);
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
+import { temporaryFolder } from './cleanup.js';
 import { fileOfPackage } from './debian-package.js';
 import { startProcess } from './process.js';
 
@@ -21,7 +21,7 @@ export async function startPgBouncer(databaseUrl: string) {
   );
   const url = new URL(databaseUrl);
   const port = await freePort();
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-pgbouncer-'));
+  const folder = temporaryFolder('pgbouncer');
   await chmod(folder, 0o755);
   await writeFile(
     join(folder, 'users'),

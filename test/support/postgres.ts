@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { chmod, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
 import { startPostgres } from '../../src/launcher/postgres/server.js';
@@ -9,6 +8,7 @@ import { migrate } from '../../src/platform/postgres/migrate.js';
 import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
 import { createPool } from '../../src/platform/postgres/pool.js';
 import type { PoolOptions } from '../../src/platform/postgres/pool.js';
+import { temporaryFolder } from './cleanup.js';
 
 interface Server {
   readonly url: (database: string) => string;
@@ -90,7 +90,7 @@ async function admin(server: Server, statement: string): Promise<void> {
 }
 
 async function startServer(): Promise<Server> {
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-test-'));
+  const folder = temporaryFolder('test');
   // Under root, Postgres runs as another user, who must be able to enter.
   await chmod(folder, 0o755);
   const {

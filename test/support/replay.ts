@@ -4,6 +4,7 @@ import type { WorkflowBundleOption } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
 import { replayFailures } from '../../hammer/replay.js';
 import type { ReplayFailure } from '../../hammer/replay.js';
+import { expectBug } from './bugs.js';
 // Silences the SDK's warning about each history that ends in the middle of a call.
 import './temporal.js';
 import { workflowBundle } from './workflow-bundle.js';
@@ -49,6 +50,8 @@ let replays = 0;
 
 /** A replay runs in this thread, and the SDK leaves its promise hook installed. That slows every later test. */
 async function thenRemoveHooks<T>(replaying: () => Promise<T>): Promise<T> {
+  // A replay reports these itself, with the history's name.
+  expectBug(/Nondeterminism/);
   replays += 1;
   try {
     return await replaying();

@@ -1,10 +1,12 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
 import type { TemporalServer } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { bugIn } from '../../src/platform/temporal/logged-bugs.js';
+import { reportBug } from './bugs.js';
+import { temporaryFolder } from './cleanup.js';
 import { temporalCli } from './temporal-cli.js';
 
 /** Makes the dev server skip time, for the workflows that are started with it: see `time-skipping.ts`. */
@@ -26,12 +28,20 @@ const ONE_PARTITION = [
   'matching.numTaskqueueWritePartitions=1',
 ];
 
-// The worker's log would bury the test report.
+const errorLog = new DefaultLogger('ERROR');
+
 Runtime.install({
-  logger: new DefaultLogger('ERROR'),
+  // The worker's warnings would bury the test report, so they are only searched for bugs.
+  logger: new DefaultLogger('WARN', ({ level, message, meta = {} }) => {
+    errorLog.log(level, message, meta);
+    const bug = bugIn(message, meta);
+    if (bug !== undefined) reportBug(bug);
+  }),
   telemetryOptions: {
-    logging: { filter: makeTelemetryFilterString({ core: 'ERROR', other: 'ERROR' }) },
+    logging: { forward: {}, filter: makeTelemetryFilterString({ core: 'WARN', other: 'ERROR' }) },
   },
+  // `cleanup.ts` ends the process.
+  shutdownSignals: [],
 });
 
 let starting: Promise<TemporalServer> | undefined;
@@ -52,7 +62,7 @@ export async function stopTemporal(): Promise<void> {
 }
 
 async function start(): Promise<TemporalServer> {
-  folder = await mkdtemp(join(tmpdir(), 'order-saga-temporal-'));
+  folder = temporaryFolder('temporal');
   const { path } = await temporalCli();
   return startTemporal({
     cliPath: path,

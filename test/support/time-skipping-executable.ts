@@ -1,6 +1,6 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from './cleanup.js';
 import { createTimeSkippingEnvironment } from './time-skipping-server.js';
 
 /** It also exits if the process that started it has crashed. */
@@ -20,7 +20,7 @@ setInterval(() => process.ppid === parent || process.exit(), 500);
  */
 export async function withTestServer<T>(use: (executable: string) => Promise<T>): Promise<T> {
   const environment = await createTimeSkippingEnvironment();
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-forwarder-'));
+  const folder = temporaryFolder('forwarder');
   try {
     const path = join(folder, 'test-server.cjs');
     await writeFile(path, forwarderTo(environment.address.split(':').at(-1)!), { mode: 0o700 });

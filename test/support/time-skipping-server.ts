@@ -1,11 +1,11 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
 import { classPathOf } from './class-path.js';
+import { temporaryFolder } from './cleanup.js';
 import { execute, startProcess } from './process.js';
 
 const MAIN_CLASS = 'io.temporal.testserver.TestServer';
@@ -76,7 +76,7 @@ export async function removeTestServer(): Promise<void> {
 
 /** Resolves the pinned jars, and writes a script that starts the server on the port in its argument. */
 async function writeWrapper(): Promise<string> {
-  folder = await mkdtemp(join(tmpdir(), 'order-saga-test-server-'));
+  folder = temporaryFolder('test-server');
   const pom = fileURLToPath(new URL('./test-server/pom.xml', import.meta.url));
   await execute('java', ['-version']);
   const classPath = await classPathOf(pom, folder);

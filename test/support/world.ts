@@ -1,12 +1,12 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import type { Activities } from '../../src/activities/index.js';
 import { FAILURES } from '../../src/domain/failures.js';
 import type { Order } from '../../src/domain/order.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { CONFIRMED, pending, pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
+import { withAddedActivities } from './added-steps.js';
 import { orderStore } from './orders.js';
 import { createDatabase } from './postgres.js';
 
@@ -141,7 +141,7 @@ export async function createWorld() {
     return { outcome };
   }
 
-  const activities: Activities = {
+  const activities = withAddedActivities({
     runCheck: ({ orderId, key }) => forward(orderId, key, 'check'),
     runCustomStep: ({ orderId, key }) => forward(orderId, key, 'custom'),
     compensateCustomStep: ({ orderId, key, stepKey }) =>
@@ -153,7 +153,7 @@ export async function createWorld() {
     refundPayment: ({ orderId, key, chargeKey }) => compensate(orderId, 'refund', key, chargeKey),
     releaseInventory: ({ orderId, key, reservationKey }) =>
       compensate(orderId, 'release', key, reservationKey),
-  };
+  });
 
   const orderIds = new Map<string, string>();
   const interceptor: ActivityInterceptorsFactory = ({ info }) => ({

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { freePort } from '../../src/platform/http/free-port.js';
@@ -9,6 +8,7 @@ import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../../src/platform/temporal/connect.js';
 import { pollersOf } from '../../src/platform/temporal/pollers.js';
 import { built, ROOT } from '../support/build.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { createDatabase } from '../support/postgres.js';
 import { startProcess } from '../support/process.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -38,7 +38,7 @@ describe('a starting process', () => {
   /** The database's URL comes from a file, as in a container. */
   async function start(name: keyof typeof PROCESSES, databaseUrl: string, more = {}) {
     const [, urlVariable, portVariable] = PROCESSES[name];
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-startup-'));
+    const folder = temporaryFolder('startup');
     await writeFile(join(folder, 'url'), `${databaseUrl}\n`);
     const port = await freePort();
     const env = {

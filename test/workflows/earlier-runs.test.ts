@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { paymentStepOf } from '../../src/domain/money-facts.js';
 import type { Order } from '../../src/domain/order.js';
 import { pendingSteps } from '../../src/saga/common/index.js';
 import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
@@ -72,7 +73,7 @@ describe('an order that an earlier run may have worked on', () => {
       );
 
       assert.deepEqual([ends, operationsOf(seen)], ['resolved-by-operator', 'decide release save']);
-      assert.deepEqual((await progressOf(handle)).steps[0]?.interventions, interventions);
+      assert.deepEqual(paymentStepOf(await progressOf(handle))?.interventions, interventions);
     });
 
     it(`calls no service for an order that is committed: version ${version}`, async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
+import { isAddedActivity, isBuiltIn } from '../support/added-steps.js';
 import { anInput } from '../support/orders.js';
 import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.js';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
@@ -12,9 +13,9 @@ import type { Call } from '../support/world.js';
 const aLocalInput = () => ({ ...anInput(), stepExecution: 'local' as const });
 
 const regularActivitiesOf = async (handle: OrderHandle) =>
-  (await eventsOf(handle)).flatMap(
-    (event) => event.activityTaskScheduledEventAttributes?.activityType?.name ?? [],
-  );
+  (await eventsOf(handle))
+    .flatMap((event) => event.activityTaskScheduledEventAttributes?.activityType?.name ?? [])
+    .filter((name) => !isAddedActivity(name));
 
 describe('local steps', () => {
   let runs: OrderRuns;
@@ -53,7 +54,7 @@ describe('local steps', () => {
     assert.deepEqual(await regularActivitiesOf(handle), ['chargePayment']);
     const { steps } = (await runs.world.store.read('demo', id))!;
     assert.deepEqual(
-      steps?.map(({ attempts }) => attempts),
+      steps?.filter(({ name }) => isBuiltIn(name)).map(({ attempts }) => attempts),
       [2, 1],
     );
   });

@@ -7,6 +7,7 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import { parseConfig } from '../../src/platform/config.js';
 import { dataConverterOf } from '../../src/platform/temporal/encryption.js';
 import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
+import { expectBug } from '../support/bugs.js';
 import { DONE, endOf, eventsOf, progressOf, taskFailureOf } from '../support/order-runs.js';
 import { anInput, anOrder, boundOrders, memoOf } from '../support/orders.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -45,6 +46,7 @@ describe('an encrypted order', () => {
   let native: NativeConnection;
   let client: Client;
 
+  before(() => expectBug(/PAYLOAD_ENCRYPTION_KEYS lacks/));
   before(async () => {
     world = await createWorld();
     connection = await Connection.connect(await sharedTemporal());

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
 import pLimit from 'p-limit';
+import { hasCompensation } from '../../src/workflows/order-saga.js';
+import { isAddedActivity } from '../support/added-steps.js';
+import { expectBug } from '../support/bugs.js';
 import { DONE, eventsOf, SOLD_OUT, startOrderRuns, taskFailureOf } from '../support/order-runs.js';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
 import { anInput, anOlderInput, anOrder } from '../support/orders.js';
 import { replay } from '../support/replay.js';
-import { isSelected } from '../support/selection.js';
+import { isSelected } from '../support/runner.js';
 import { until } from '../support/until.js';
 import { BEHAVIOURS, effectsHeld, operationsOf } from '../support/world.js';
 import type { Behaviour, Call, Operation } from '../support/world.js';
@@ -41,7 +44,10 @@ const CASES: readonly Case[] = BEHAVIOURS.flatMap((payment) =>
  * commit or a compensation changes nothing. A step that was rejected on a retry is compensated, because its first call
  * may still arrive.
  */
-function expected({ payment, inventory, cancelAt }: Case): readonly [string, string] {
+function expected(
+  { payment, inventory, cancelAt }: Case,
+  lastStep: string,
+): readonly [string, string] {
   if (payment === 'refused') return ['charge decide save', 'payment-declined'];
   if (payment === 'refused-later') return ['charge decide refund save', 'payment-declined'];
   const afterCharge = 'charge decide release refund save';
@@ -51,7 +57,7 @@ function expected({ payment, inventory, cancelAt }: Case): readonly [string, str
   if (inventory === 'refused') return ['charge reserve decide refund save', 'out-of-stock'];
   if (inventory === 'refused-later') return [afterReserve, 'out-of-stock'];
   // If a cancel arrives during a successful last step, the commit detects it.
-  if (cancelAt === 'reserve' && isDone(inventory))
+  if (cancelAt === 'reserve' && isDone(inventory) && lastStep === 'inventory')
     return ['charge reserve save decide release refund', 'order-cancelled'];
   if (cancelAt === 'reserve') return [afterReserve, 'order-cancelled'];
   if (!isDone(inventory)) return [afterReserve, 'inventory-unavailable'];
@@ -120,9 +126,10 @@ describe('placeOrder', () => {
       for (const one of cases) {
         const test =
           it(`ends correctly: payment ${one.payment}, inventory ${one.inventory}, cancel at ${one.cancelAt}`, async () => {
-            const { ends, seen, id } = await started.get(one)!;
+            const { ends, seen, id, input } = await started.get(one)!;
+            const lastStep = version === 1 ? 'inventory' : input.plan.at(-1)!;
 
-            assert.deepEqual([operationsOf(seen), ends], expected(one));
+            assert.deepEqual([operationsOf(seen), ends], expected(one, lastStep));
             assert.equal(await runs.world.stored(id), ends);
             assert.equal(effectsHeld(seen), ends === 'confirmed' ? 2 : 0);
             for (const { operation, key } of seen.calls) {
@@ -137,11 +144,11 @@ describe('placeOrder', () => {
   describe('shows in the Web UI', () => {
     const order = () => anInput(anOrder({ amountMinor: 4_500, currency: 'USD' }));
 
-    /** The regular activities, as `type | ID | summary`. */
+    /** The regular activities of the built-in steps, as `type | ID | summary`. */
     async function activitiesOf(handle: OrderHandle, id: string): Promise<string[]> {
       return (await eventsOf(handle)).flatMap(
         ({ activityTaskScheduledEventAttributes: one, userMetadata }) => {
-          if (!one) return [];
+          if (!one || isAddedActivity(one.activityType!.name!)) return [];
           const summary = defaultPayloadConverter.fromPayload<string>(userMetadata!.summary!);
           return [one.activityType?.name, one.activityId, summary].join(' | ').replaceAll(id, 'ID');
         },
@@ -194,6 +201,9 @@ describe('placeOrder', () => {
       assert.deepEqual(timers, [
         'Deadline: payment',
         ...Array<string>(2).fill('Until the next poll: payment'),
+        ...(input.plan.slice(0, input.plan.indexOf('payment')).some(hasCompensation)
+          ? ['Head start: payment']
+          : []),
       ]);
     });
 
@@ -299,6 +309,7 @@ describe('placeOrder', () => {
   ] as const) {
     for (const type of ['placeOrder', 'repairOrder']) {
       it(`leaves ${type} to a newer worker if it does not know ${what}`, async () => {
+        expectBug(message);
         const input = anInput();
         const seen = await runs.world.prepare(input, DONE);
         const options = { taskQueue: runs.taskQueue, workflowId: input.workflowId };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { DeterminismViolationError } from '@temporalio/workflow';
+import { expectBug } from '../support/bugs.js';
 import { itReplays } from '../support/stored-replays.js';
 import { workflowBundle } from '../support/workflow-bundle.js';
 import { RECORDINGS } from './histories/recordings.js';
@@ -50,6 +51,7 @@ describe('replay of stored histories', () => {
   });
 
   it('fails if the workflow would make another call in the activity of its first step', async () => {
+    expectBug(/somethingElse/);
     const history = await load('after-0.1.0/confirmed.json');
     const changed = JSON.stringify(history, (name, value: unknown) =>
       name === 'data' && typeof value === 'string'

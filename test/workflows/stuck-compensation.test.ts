@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { paymentStepOf } from '../../src/domain/money-facts.js';
 import {
   DONE,
   endOf,
@@ -47,7 +48,7 @@ describe('a compensation that fails', () => {
       inventory: 'unknown-happened',
       undoFails,
     });
-    await until(async () => (await progressOf(handle)).steps[0]?.compensationState === 'done');
+    await until(async () => paymentStepOf(await progressOf(handle))?.compensationState === 'done');
     assert.equal((await progressOf(handle)).status, 'needs_attention');
     const webUi = await handle.query<{ currentDetails: string }>('__temporal_workflow_metadata');
     assert.match(webUi.currentDetails, /^\*\*needs an operator\*\*/);
@@ -107,7 +108,7 @@ describe('a compensation that fails', () => {
 
       assert.equal(await endOf(handle), 'resolved-by-operator');
       assert.equal(await runs.world.stored(id), 'resolved-by-operator');
-      const payment = (await runs.world.store.read('demo', id))?.steps?.[0];
+      const payment = paymentStepOf((await runs.world.store.read('demo', id))!);
       assert.equal(payment?.compensationState, 'resolved');
       const [{ at, ...intervention } = { at: '' }] = payment.interventions ?? [];
       assert.deepEqual(intervention, {
@@ -138,7 +139,7 @@ describe('a compensation that fails', () => {
     await handle.signal('retryUndo', ADA);
 
     assert.equal(await endOf(handle), 'out-of-stock');
-    const [payment] = (await progressOf(handle)).steps;
+    const payment = paymentStepOf(await progressOf(handle));
     assert.equal(payment?.compensationState, 'done');
     assert.deepEqual(
       payment.interventions?.map(({ who }) => who),

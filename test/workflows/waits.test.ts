@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure } from '@temporalio/common';
+import { paymentStepOf } from '../../src/domain/money-facts.js';
 import {
   DONE,
   endOf,
@@ -20,7 +21,7 @@ const pendingFor =
     operation === 'charge' && nth <= calls ? ('pending' as const) : undefined;
 
 async function waitedSeconds(handle: OrderHandle): Promise<number> {
-  const { waitingSince, endedAt } = (await progressOf(handle)).steps[0]!;
+  const { waitingSince, endedAt } = paymentStepOf(await progressOf(handle))!;
   return (Date.parse(endedAt!) - Date.parse(waitingSince!)) / 1_000;
 }
 
@@ -62,7 +63,7 @@ describe('an order', () => {
       );
       const seconds = await waitedSeconds(handle);
       assert.ok(seconds >= 600 && seconds < 660, String(seconds));
-      assert.deepEqual((await progressOf(handle)).steps[0]?.details, {
+      assert.deepEqual(paymentStepOf(await progressOf(handle))?.details, {
         paymentId: 'pi_1',
         outcome: 'voided',
       });
@@ -215,7 +216,7 @@ describe('an order', () => {
 
         assert.deepEqual([ends, operationsOf(seen)], [end, operations]);
         const row = await runs.world.store.read('demo', id);
-        const { key, compensationState } = row!.steps!.at(-1)!;
+        const { key, compensationState } = row!.steps!.find(({ name }) => name === 'capture')!;
         assert.deepEqual(
           [row?.input.capture, key, compensationState],
           ['manual', `${id}:cap`, 'none'],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +9,7 @@ import { startService } from '../../services/service-harness.js';
 import type { ServiceUnderTest } from '../../services/service-harness.js';
 import { insertOrders } from '../../support/bulk-orders.js';
 import type { BulkOrders } from '../../support/bulk-orders.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { startServer } from '../../support/local-server.js';
 import type { LocalServer } from '../../support/local-server.js';
 import { createDatabase } from '../../support/postgres.js';
@@ -34,7 +35,7 @@ describe('audit', () => {
     orders = await createDatabase('orders');
     payment = await startService('payment', buildPaymentApp);
     inventory = await startService('inventory', buildInventoryApp);
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-audit-'));
+    folder = temporaryFolder('audit');
     server = await startServer(({ url = '' }, response) => {
       asked.push({ url, atMs: performance.now() });
       void payment.send('GET', url).then(({ status, body }) => {

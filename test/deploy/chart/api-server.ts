@@ -1,10 +1,10 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import { freePort } from '../../../src/platform/http/free-port.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { startProcess } from '../../support/process.js';
 import type { TestProcess } from '../../support/process.js';
 import type { KubeObject } from './objects.js';
@@ -33,7 +33,7 @@ export function collectionOf({ apiVersion, kind }: KubeObject<unknown>, namespac
 export async function startApiServer(): Promise<ApiServer> {
   await requireProgram('etcd', 'etcd');
   await requireProgram('kube-apiserver', 'kubernetes-server');
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-kubernetes-'));
+  const folder = temporaryFolder('kubernetes');
   const [port, etcdPort, peerPort] = await Promise.all([freePort(), freePort(), freePort()]);
   const url = `https://127.0.0.1:${port}`;
   const etcdUrl = `http://127.0.0.1:${etcdPort}`;

@@ -1,8 +1,8 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
 import { ROOT } from '../../support/build.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { execute } from '../../support/process.js';
 import type { KubeObject } from './objects.js';
 import { requireProgram } from './programs.js';
@@ -21,7 +21,7 @@ export type Values = object | string;
  */
 export async function helm(args: readonly string[], ...values: readonly Values[]): Promise<string> {
   await requireProgram('helm', 'kubernetes-helm');
-  const home = await mkdtemp(join(tmpdir(), 'order-saga-helm-'));
+  const home = temporaryFolder('helm');
   try {
     const flags = await Promise.all(
       values.map(async (one, index) => {

@@ -1,10 +1,10 @@
 /** Runs the chart's pods as local processes. Only the ports, the Services' names and the mount paths change. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { ROOT } from '../../support/build.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { startProcess } from '../../support/process.js';
 import type { TestProcess } from '../../support/process.js';
 import { containerOf, envOf, ofKind, podOf, podsOf, secretFilesOf, selects } from './objects.js';
@@ -28,7 +28,7 @@ export interface Node {
 }
 
 export async function createNode(objects: readonly KubeObject[], secrets: Secrets): Promise<Node> {
-  const folder = await mkdtemp(join(tmpdir(), 'order-saga-pods-'));
+  const folder = temporaryFolder('pods');
   const ports = new Map<PodTemplate, number>();
   for (const pod of podsOf(objects)) ports.set(pod, await freePort());
   const localUrl = (pod: PodTemplate): string => `http://127.0.0.1:${ports.get(pod)}`;

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { createClock } from '../../faults/faketime.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { stackOf } from '../../support/launched-stack.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
@@ -36,7 +35,7 @@ describe('the containers’ helper scripts', () => {
   });
 
   it('report a polling worker as healthy even if its machine’s clock is wrong', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-clock-'));
+    const folder = temporaryFolder('clock');
     const clock = await createClock(folder, 'worker');
 
     for (const offset of ['+10m', '-10m']) {

@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { cleanUpAtExit } from '../../support/cleanup.js';
 import { runStep } from './deploy-step.js';
 import { createNamespace } from './namespace.js';
 import { startServers } from './servers.js';
@@ -21,23 +22,17 @@ const say = (line: string): void => {
   const seconds = ((Date.now() - started) / 1_000).toFixed(0);
   process.stdout.write(`[${seconds} s] ${line}\n`);
 };
-// A signal ends the current step or the tests. Cleanup then runs as after any failure.
-const stopping = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-  process.on(signal, () => stopping.abort(new Error(`Stopped by ${signal}.`)));
-}
+cleanUpAtExit('runner');
 
 let servers: Servers | undefined;
 try {
   say('building the app …');
   await runStep('npm', { args: ['run', '--silent', 'build'], env: process.env });
   servers = await startServers(say);
-  stopping.signal.throwIfAborted();
   await migrate(servers);
   say('waiting for the Temporal server …');
   // This waits until the server is ready. Each test stack creates its own namespace later.
   await createNamespace(servers.temporalAddress);
-  stopping.signal.throwIfAborted();
   process.exitCode = await mocha(servers);
 } catch (error) {
   process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
@@ -72,8 +67,6 @@ async function mocha({ temporalAddress, temporalPid }: Servers): Promise<number>
     },
     stdio: 'inherit',
   });
-  stopping.signal.addEventListener('abort', () => child.kill('SIGINT'));
   const [code] = (await once(child, 'exit')) as [number | null];
-  stopping.signal.throwIfAborted();
   return code ?? 1;
 }

@@ -1,5 +1,4 @@
-import { chmod, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { chmod, readFile, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
@@ -8,6 +7,7 @@ import { startPostgres } from '../../../src/launcher/postgres/server.js';
 import { startChild } from '../../../src/launcher/process/child.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { ROOT } from '../../support/build.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { runStep } from './deploy-step.js';
 import { goProgram } from './go-program.js';
 
@@ -44,7 +44,7 @@ export async function startServers(say: (line: string) => void): Promise<Servers
     for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
   };
   try {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-cluster-'));
+    const folder = temporaryFolder('cluster');
     cleanups.push(() => rm(folder, { recursive: true, force: true }));
     // If root runs the tests, Postgres runs as another user and needs to traverse this folder.
     await chmod(folder, 0o711);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { command } from '../../cli/command.js';
 import { ROOT } from '../../support/build.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { startExample } from './example-service.js';
@@ -43,7 +43,7 @@ describe('examples/loyalty-points', () => {
   let service: ExampleService;
   let folder: string;
   before(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-points-'));
+    folder = temporaryFolder('points');
     const POINTS_LEDGER = join(folder, 'points.jsonl');
     service = await startExample('loyalty-points', 'POINTS_PORT', { POINTS_LEDGER });
   });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { alertRules, promtool, RULES_FILE } from '../../support/alerts.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { execute } from '../../support/process.js';
 
 /**
@@ -273,7 +273,7 @@ describe('which alerts fire', () => {
   before(async function () {
     this.timeout(180_000); // downloads on a fresh machine
     tool = await promtool();
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-alerts-'));
+    folder = temporaryFolder('alerts');
   });
   after(() => rm(folder, { recursive: true, force: true }));
 

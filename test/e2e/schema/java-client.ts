@@ -1,8 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { classPathOf } from '../../support/class-path.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { execute } from '../../support/process.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
@@ -16,7 +16,7 @@ describe('a Java client from openapi-generator', () => {
 
   before(async function () {
     this.timeout(180_000);
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-java-client-'));
+    folder = temporaryFolder('java-client');
     stack = await shortTimeoutStack();
   });
   after(async () => {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
@@ -28,7 +27,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
 
   before(async function () {
     this.timeout(300_000);
-    folder = await mkdtemp(join(tmpdir(), 'order-saga-schema-'));
+    folder = temporaryFolder('schema');
     stack = await startStack({
       API_KEYS: 'demo:demo-token,other:other-token',
       RATE_LIMIT_PER_MINUTE: '1000000',

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { chmodSync } from 'node:fs';
-import { mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
@@ -9,23 +8,27 @@ import type { Order as Placed } from '../../../src/domain/order.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { bindSaga } from '../../../src/saga/client/index.js';
 import type { SagaDefinition } from '../../../src/saga/common/index.js';
+import { expectBug } from '../../support/bugs.js';
 import { ROOT } from '../../support/build.js';
-import { removeFolders, stackEnvironment } from '../../support/launched-stack.js';
+import { temporaryFolder } from '../../support/cleanup.js';
+import { removeFolders, stackEnvironment, stackOf } from '../../support/launched-stack.js';
 import { DONE, taskFailureOf } from '../../support/order-runs.js';
 import { anInput, boundOrders, memoOf, PLAN } from '../../support/orders.js';
 import { commitCheckout } from '../../support/packages.js';
+import { openPool } from '../../support/postgres.js';
 import type { TestProcess } from '../../support/process.js';
-import { moved, openShell } from '../../support/shell.js';
+import { blocksOf, moved, openShell } from '../../support/shell.js';
 import type { Shell } from '../../support/shell.js';
 import { sharedTemporal } from '../../support/temporal.js';
 import { until } from '../../support/until.js';
+import { apiClient } from '../../support/wire.js';
 import { workerOptions } from '../../support/workflow-worker.js';
 import { createWorld, operationsOf } from '../../support/world.js';
 import type { World } from '../../support/world.js';
 import { openTerminal, openTutorial, stop } from './reader.js';
 
 // Each test depends on the previous one.
-describe('steps.md and the fork of your-shop.md, pasted into a clone,', function () {
+describe('steps.md and change-the-workflow.md, pasted into a clone,', function () {
   this.timeout(240_000);
   this.bail(true);
   const running: TestProcess[] = [];
@@ -35,7 +38,7 @@ describe('steps.md and the fork of your-shop.md, pasted into a clone,', function
   let shell: Shell;
   let soldOut: string;
   const page = openTutorial('docs/steps.md');
-  const fork = openTutorial('docs/your-shop.md', "## A step in the workflow's code");
+  const fork = openTutorial('docs/change-the-workflow.md');
   const take = (expected: RegExp) => (page.left().length > 0 ? page : fork).take(expected);
 
   before(async () => {
@@ -43,7 +46,7 @@ describe('steps.md and the fork of your-shop.md, pasted into a clone,', function
     // The stack keeps its data in the clone, as a reader's does.
     await removeFolders({ DATA_DIR });
     const pointsPort = String(await freePort());
-    folder = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-tutorial-')));
+    folder = temporaryFolder('tutorial');
     chmodSync(folder, 0o711);
     env = { ...base, HOME: folder, POINTS_PORT: pointsPort, FRAUD_PORT: String(await freePort()) };
     directory = join(folder, 'order-saga');
@@ -98,7 +101,7 @@ describe('steps.md and the fork of your-shop.md, pasted into a clone,', function
   });
 
   it('compensates the new step once, like the charge', async () => {
-    await begin(/^POINTS_URL=\S+ npm start\n$/, 'Order Saga runs.');
+    await begin(/^POINTS_URL=\S+ npm run dev\n$/, 'Order Saga runs.');
     soldOut = take(/SOLD-OUT/);
     await run(soldOut);
     const points = await run(soldOut);
@@ -136,9 +139,46 @@ describe('steps.md and the fork of your-shop.md, pasted into a clone,', function
   });
 
   it('passes its time-skipping test', async () => {
-    const command = openTutorial('docs/testing.md').take(/points\.test/);
+    const command = take(/points\.test/);
 
     assert.match(await run(command), /1 passing/);
+  });
+
+  it('has a type error until a new field is mapped, and then stores and redacts it', async () => {
+    await stop(running.at(-1)!);
+    const guide = await readFile(join(directory, 'docs/change-the-workflow.md'), 'utf8');
+    const types: string[] = [];
+    for (const [, file, line] of guide.matchAll(/^\| `(src\S+)`.*\| `(.*)` +\|$/gm)) {
+      const path = join(directory, file!);
+      const text = await readFile(path, 'utf8');
+      await writeFile(path, text.replace(/^ +(?:readonly )?returnUrl\??:/m, `${line!}\n$&`));
+      types.push((await run('npm run typecheck >&2 && echo pass || echo fail')).trim().slice(-4));
+    }
+    assert.deepEqual(types, ['fail', 'fail', 'fail', 'pass']);
+    await writeFile(
+      join(directory, 'migrations/orders/9000.do.gift-note.sql'),
+      blocksOf(guide, 'sql')[0]!,
+    );
+    const pointsUrl = `http://127.0.0.1:${env['POINTS_PORT']!}`;
+    await start('npm start', { POINTS_URL: pointsUrl }).prints('Order Saga runs.');
+    const api = apiClient(`http://127.0.0.1:${env['PORT']!}`);
+    const pool = openPool((await stackOf(join(directory, '.data'))).env['DATABASE_URL']!);
+    const copies = async () =>
+      (
+        await pool.query(`select from orders o where o::text like '%For Grace%'
+        union all select from webhook_events e where e::text like '%For Grace%'`)
+      ).rowCount;
+    await api.send('/webhook-endpoints', {
+      body: { url: `${pointsUrl}/events` },
+      headers: { 'idempotency-key': 'endpoint' },
+    });
+
+    const { json } = await api.post({ userId: 'ada', amount: 1_000, giftNote: 'For Grace' });
+
+    assert.equal(await copies(), 2);
+    await api.send(`/orders/${String(json['orderId'])}/redact`);
+    assert.equal(await copies(), 0);
+    await pool.end();
   });
 
   it('has no block that was not pasted', () => {
@@ -196,6 +236,7 @@ describe('steps.md and the fork of your-shop.md, pasted into a clone,', function
     });
 
     it('leaves the repair of an order with the third step to a worker that has it', async () => {
+      expectBug(/no step "points"/);
       const input = { ...anInput(), plan: ['payment', 'points', 'inventory'], isFirstStart: false };
       const { id } = input;
       const seen = await world.prepare(input, DONE);

@@ -1,9 +1,9 @@
 /** A user's project on the packed library of one build. It borrows that build's dependencies, so npm installs nothing. */
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, realpath, rename, rm, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ROOT } from '../../support/build.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { packCurrent, packIn, runIn } from '../../support/packages.js';
 import type { PackageName } from '../../support/packages.js';
 
@@ -17,7 +17,7 @@ export const TRIPS = join(import.meta.dirname, 'trips');
 
 /** @param root the folder of a build. The project has its `@order-saga/core` and its `order-saga`. */
 export async function libraryProject(root: string): Promise<LibraryProject> {
-  const parent = await realpath(await mkdtemp(join(tmpdir(), 'order-saga-library-')));
+  const parent = temporaryFolder('library');
   const folder = join(parent, 'project');
   await addPackage(folder, root, 'core');
   await symlink(join(root, 'node_modules'), join(parent, 'node_modules'));

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
 import { Overloaded } from '../../../src/saga/postgres/index.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
@@ -139,7 +139,7 @@ describe('a pool of connections', () => {
   });
 
   it('reports a deleted certificate file to a waiting caller, and recovers when it is back', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-pool-'));
+    const folder = temporaryFolder('pool');
     const certificate = join(folder, 'root.crt');
     await writeFile(certificate, '');
     const url = new URL(database.url);

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { temporalConfig } from '../../../src/platform/temporal/connect.js';
 import { writeTemporalProfile } from '../../../src/launcher/data-folder.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 
 describe('the Temporal connection settings', () => {
   it('treat an empty variable as unset', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'order-saga-profile-'));
+    const folder = temporaryFolder('profile');
     const set = {
       TEMPORAL_ADDRESS: '127.0.0.1:7233',
       TEMPORAL_CONFIG_FILE: await writeTemporalProfile(folder),

@@ -23,7 +23,7 @@ describe('the tutorial', () => {
 
   it('shows a line of a patch that still applies', () => {
     const patch = 'examples/loyalty-points/add-step.patch';
-    const guide = readFileSync(join(ROOT, 'docs/your-shop.md'), 'utf8');
+    const guide = readFileSync(join(ROOT, 'docs/change-the-workflow.md'), 'utf8');
     const [, line = ''] = /^```ts\n(await saga\.step\('points'.*)$/m.exec(guide) ?? [];
     const text = readFileSync(join(ROOT, patch), 'utf8');
 
@@ -40,7 +40,10 @@ describe('the tutorial', () => {
 
 describe('the guide to time skipping', () => {
   it('shows the test that the patch adds', () => {
-    const [shown = ''] = blocksOf(readFileSync(join(ROOT, 'docs/testing.md'), 'utf8'), 'ts');
+    const [, shown = ''] = blocksOf(
+      readFileSync(join(ROOT, 'docs/change-the-workflow.md'), 'utf8'),
+      'ts',
+    );
     const patch = readFileSync(join(ROOT, 'examples/loyalty-points/add-step.patch'), 'utf8');
 
     assert.match(shown, /startOrderRuns/);
