@@ -3,7 +3,7 @@
  * service needs a database with a primary key.
  *
  * It works as ORDER_STEPS=points=http://127.0.0.1:3003/awards. It also serves the step of
- * docs/your-shop.md#a-step-in-the-workflows-code, which sends `points` and compensates at /revocations.
+ * docs/change-the-workflow.md#add-a-step, which sends `points` and compensates at /revocations.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
