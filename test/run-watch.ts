@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { buildProduct } from '../scripts/build-product.js';
 import { buildFailure, runOnEdits } from '../scripts/watch.js';
-import { MOCHA, ROOT } from './support/build.js';
+import { MOCHA } from './support/build.js';
 import { cleanUpAtExit } from './support/cleanup.js';
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -20,16 +20,19 @@ cleanUpAtExit('runner');
 
 await runOnEdits(['src', 'test', 'migrations', 'examples'], async (edited) => {
   say('Building …');
-  try {
-    await buildProduct();
-  } catch (error) {
-    say(`${buildFailure(error)} Waiting for an edit.`);
-    return;
-  }
-  if (edited.aborted) return;
-  const env = { ...process.env, TESTS_BUILT: ROOT };
-  const mocha = spawn(process.execPath, [MOCHA, ...args], { env, stdio: 'inherit' });
+  const mocha = spawn(process.execPath, [MOCHA, ...args], {
+    env: { ...process.env, TESTS_WATCHED: 'on' },
+    stdio: ['pipe', 'inherit', 'inherit'],
+  });
+  const exited = once(mocha, 'exit');
   edited.addEventListener('abort', () => mocha.kill('SIGINT'));
-  await once(mocha, 'exit');
-  if (!mocha.killed) say('Waiting for an edit.');
+  try {
+    await buildProduct(['untraced']);
+    mocha.stdin.destroy();
+  } catch (error) {
+    say(buildFailure(error));
+    mocha.kill('SIGINT');
+  }
+  await exited;
+  if (!edited.aborted) say('Waiting for an edit.');
 });

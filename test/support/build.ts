@@ -1,9 +1,17 @@
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { execute } from './process.js';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 export const MOCHA = 'node_modules/mocha/bin/mocha.js';
+
+/**
+ * `test:watch` builds all but the traced bundle while the tests load, and then closes their input. Undefined in any other
+ * run, also in one that a test starts.
+ */
+export const watchedBuild = process.env['TESTS_WATCHED'] ? text(process.stdin) : undefined;
+delete process.env['TESTS_WATCHED'];
 
 let building: Promise<unknown> | undefined;
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
 import { stopRigs } from '../faults/rig.js';
+import { watchedBuild } from './build.js';
 import { cleanUpAtExit } from './cleanup.js';
 import { loadApiStart } from './orders.js';
 import { noteTest } from './ran-tests.js';
@@ -16,7 +17,7 @@ fc.configureGlobal({ seed: SEED });
 
 export async function mochaGlobalSetup(this: Runner): Promise<void> {
   noteRunner(this);
-  await loadApiStart();
+  await Promise.all([loadApiStart(), watchedBuild]);
 }
 
 /** Runs once after the last test file. The servers are started by the first test that asks for one. */

@@ -4,6 +4,7 @@ import type { DataConverter } from '@temporalio/common';
 import type { Order } from '../../src/domain/order.js';
 import type { SagaOutcome, SagaProgress, SagaStart } from '../../src/saga/common/index.js';
 import { anInput, asVersion1, memoOf } from './orders.js';
+import { sharedTemporal } from './temporal.js';
 import { until } from './until.js';
 import { startWorkflowWorker } from './workflow-worker.js';
 import { createWorld } from './world.js';
@@ -17,7 +18,8 @@ export const SOLD_OUT = { payment: 'done', inventory: 'refused' } as const;
 
 /** A world, and a worker that runs its orders with time skipping. */
 export async function startOrderRuns(dataConverter?: DataConverter, otherActivities: object = {}) {
-  const world = await createWorld();
+  // The two servers start side by side.
+  const [world] = await Promise.all([createWorld(), sharedTemporal()]);
   const taskQueue = randomUUID();
   const { client, orders, stop } = await startWorkflowWorker(
     taskQueue,

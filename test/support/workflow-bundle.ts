@@ -1,6 +1,6 @@
 import { BUNDLES } from '../../scripts/workflow-bundle.js';
 import type { BundleName } from '../../scripts/workflow-bundle.js';
-import { built } from './build.js';
+import { built, watchedBuild } from './build.js';
 
 export type { BundleName };
 
@@ -8,6 +8,6 @@ export type { BundleName };
 export async function workflowBundle(
   name: BundleName = 'untraced',
 ): Promise<{ readonly codePath: string }> {
-  await built();
+  if (name === 'traced' || watchedBuild === undefined) await built();
   return { codePath: BUNDLES[name].path };
 }

@@ -198,12 +198,16 @@ describe('placeOrder', () => {
         ),
         'refundPayment | ID:comp:pay | Release hold $45.00 · …:comp:pay',
       ]);
+      // Each compensation but the last.
+      const withHeadStart = input.plan
+        .slice(0, input.plan.indexOf('inventory'))
+        .filter(hasCompensation)
+        .slice(1)
+        .reverse();
       assert.deepEqual(timers, [
         'Deadline: payment',
         ...Array<string>(2).fill('Until the next poll: payment'),
-        ...(input.plan.slice(0, input.plan.indexOf('payment')).some(hasCompensation)
-          ? ['Head start: payment']
-          : []),
+        ...withHeadStart.map((name) => `Head start: ${name}`),
       ]);
     });
 
