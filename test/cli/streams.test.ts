@@ -7,8 +7,8 @@ import type { RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { built, ROOT } from '../support/build.js';
-import { temporaryFolder } from '../support/cleanup.js';
 import { runProcess } from '../support/process.js';
 
 const BIN = join(ROOT, 'bin/order-saga.js');

@@ -3,6 +3,7 @@ import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { SHUTDOWN_DELAY_MS } from '../../src/platform/http/serve.js';
 import { isSecret } from '../../src/platform/secret-files.js';
@@ -12,7 +13,6 @@ import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
 import { ATTEMPT_OVERHEAD_MS } from '../../src/saga/model/index.js';
 import { RULES_FILE } from '../support/alerts.js';
 import { ROOT } from '../support/build.js';
-import { temporaryFolder } from '../support/cleanup.js';
 import { CHART, helm, objectsIn, render } from './chart/helm.js';
 import {
   containerOf,

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { startChild } from '../../src/launcher/process/child.js';
-import { temporaryFolder } from '../support/cleanup.js';
 import { until } from '../support/until.js';
 
 /** Writes numbered lines until SIGTERM, and then a last line. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { stackSettings } from '../../src/launcher/environment.js';
 import { greeting } from '../../src/launcher/greeting.js';
 import { loadSecretFiles } from '../../src/platform/config.js';
-import { temporaryFolder } from '../support/cleanup.js';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {

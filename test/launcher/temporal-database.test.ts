@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { temporaryFolder } from '../support/cleanup.js';
 import { temporalCli } from '../support/temporal-cli.js';
 
 describe("the database of Temporal's server", () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { built, ROOT } from '../support/build.js';
-import { temporaryFolder } from '../support/cleanup.js';
 import { execute } from '../support/process.js';
 import { filesBelow } from '../support/repository.js';
 

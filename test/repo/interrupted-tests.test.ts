@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { chmodSync, readdirSync } from 'node:fs';
+import { temporaryFolder } from '../../hammer/cleanup.js';
+import { descendantsOf, processTable } from '../../hammer/process-table.js';
 import { built, ROOT } from '../support/build.js';
-import { temporaryFolder } from '../support/cleanup.js';
 import { living } from '../support/launched-stack.js';
-import { descendantsOf, processTable } from '../support/process-table.js';
 import { startProcess } from '../support/process.js';
 import { until } from '../support/until.js';
 

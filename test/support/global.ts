@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
+import { cleanUpAtExit } from '../../hammer/cleanup.js';
 import { stopRigs } from '../faults/rig.js';
 import { watchedBuild } from './build.js';
-import { cleanUpAtExit } from './cleanup.js';
 import { loadApiStart } from './orders.js';
 import { noteTest } from './ran-tests.js';
 import { stopPostgres } from './postgres.js';

@@ -1,13 +1,14 @@
+import { rmSync } from 'node:fs';
 import { chmod, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { atExit, temporaryFolder } from '../../hammer/cleanup.js';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { outsideFolder } from '../../src/launcher/postgres/place.js';
 import { startTimeOf } from '../../src/launcher/process/identity.js';
 import type { Stack } from '../../src/launcher/stack-file.js';
 import { startAddedServices } from './added-steps.js';
 import { ROOT } from './build.js';
-import { temporaryFolder } from './cleanup.js';
 import { startProcess } from './process.js';
 import type { TestProcess } from './process.js';
 import { temporalCli } from './temporal-cli.js';
@@ -37,6 +38,7 @@ export function launchStack(
 /** An environment of free ports and a data folder that does not exist yet. */
 export async function stackEnvironment(): Promise<Record<string, string> & { DATA_DIR: string }> {
   const folder = temporaryFolder('stack');
+  atExit(() => rmSync(outsideFolder(join(folder, 'data')), { recursive: true, force: true }));
   // Under root, Postgres runs as another user, who must be able to enter.
   await chmod(folder, 0o711);
   const { path } = await temporalCli();

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
-import { temporaryFolder } from './cleanup.js';
 import { fileOfPackage } from './debian-package.js';
 import { startProcess } from './process.js';
 

@@ -1,14 +1,16 @@
 import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
+import { atExit, temporaryFolder } from '../../hammer/cleanup.js';
+import { outsideFolder } from '../../src/launcher/postgres/place.js';
 import { startPostgres } from '../../src/launcher/postgres/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { migrate } from '../../src/platform/postgres/migrate.js';
 import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
 import { createPool } from '../../src/platform/postgres/pool.js';
 import type { PoolOptions } from '../../src/platform/postgres/pool.js';
-import { temporaryFolder } from './cleanup.js';
 
 interface Server {
   readonly url: (database: string) => string;
@@ -91,6 +93,7 @@ async function admin(server: Server, statement: string): Promise<void> {
 
 async function startServer(): Promise<Server> {
   const folder = temporaryFolder('test');
+  atExit(() => rmSync(outsideFolder(folder), { recursive: true, force: true }));
   // Under root, Postgres runs as another user, who must be able to enter.
   await chmod(folder, 0o755);
   const {

@@ -1,12 +1,12 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
 import type { TemporalServer } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { bugIn } from '../../src/platform/temporal/logged-bugs.js';
 import { reportBug } from './bugs.js';
-import { temporaryFolder } from './cleanup.js';
 import { temporalCli } from './temporal-cli.js';
 
 /** Makes the dev server skip time, for the workflows that are started with it: see `time-skipping.ts`. */
@@ -40,7 +40,7 @@ Runtime.install({
   telemetryOptions: {
     logging: { forward: {}, filter: makeTelemetryFilterString({ core: 'WARN', other: 'ERROR' }) },
   },
-  // `cleanup.ts` ends the process.
+  // `hammer/cleanup.ts` ends the process.
   shutdownSignals: [],
 });
 

@@ -2,10 +2,10 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
+import { temporaryFolder } from '../../hammer/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
 import { classPathOf } from './class-path.js';
-import { temporaryFolder } from './cleanup.js';
 import { execute, startProcess } from './process.js';
 
 const MAIN_CLASS = 'io.temporal.testserver.TestServer';

@@ -1,8 +1,8 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
+import { temporaryFolder } from '../../../hammer/cleanup.js';
 import { ROOT } from '../../support/build.js';
-import { temporaryFolder } from '../../support/cleanup.js';
 import { execute } from '../../support/process.js';
 import type { KubeObject } from './objects.js';
 import { requireProgram } from './programs.js';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { temporaryFolder } from '../../../hammer/cleanup.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { ROOT } from '../../support/build.js';
-import { temporaryFolder } from '../../support/cleanup.js';
 import { startProcess } from '../../support/process.js';
 import type { TestProcess } from '../../support/process.js';
 import { containerOf, envOf, ofKind, podOf, podsOf, secretFilesOf, selects } from './objects.js';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
+import { temporaryFolder } from '../../../hammer/cleanup.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { createClock } from '../../faults/faketime.js';
-import { temporaryFolder } from '../../support/cleanup.js';
 import { stackOf } from '../../support/launched-stack.js';
 import { sharedStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';

@@ -2,12 +2,12 @@ import { chmod, readFile, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
+import { temporaryFolder } from '../../../hammer/cleanup.js';
 import { acceptsConnections } from '../../../src/launcher/ports.js';
 import { startPostgres } from '../../../src/launcher/postgres/server.js';
 import { startChild } from '../../../src/launcher/process/child.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { ROOT } from '../../support/build.js';
-import { temporaryFolder } from '../../support/cleanup.js';
 import { runStep } from './deploy-step.js';
 import { goProgram } from './go-program.js';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { temporaryFolder } from '../../../hammer/cleanup.js';
 import { command } from '../../cli/command.js';
 import { ROOT } from '../../support/build.js';
-import { temporaryFolder } from '../../support/cleanup.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { startExample } from './example-service.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
+import { temporaryFolder } from '../../../hammer/cleanup.js';
 import { temporalConfig } from '../../../src/platform/temporal/connect.js';
 import { writeTemporalProfile } from '../../../src/launcher/data-folder.js';
-import { temporaryFolder } from '../../support/cleanup.js';
 
 describe('the Temporal connection settings', () => {
   it('treat an empty variable as unset', async () => {

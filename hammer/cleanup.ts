@@ -5,7 +5,6 @@
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { outsideFolder } from '../../src/launcher/postgres/place.js';
 import { ancestorsOf, descendantsOf, processTable } from './process-table.js';
 
 /** How long processes get before they are killed. A runner waits for the cleanup of the tests that it has started. */
@@ -41,10 +40,7 @@ export function cleanUpAtExit(role: keyof typeof GRACE_MS): void {
   process.once('exit', () => {
     stopProcesses(GRACE_MS[role]);
     for (const action of actions) action();
-    // Under root, a Postgres cluster lies elsewhere if its user cannot reach the data folder.
-    const clusters = folders.flatMap((folder) => [folder, join(folder, 'data')]).map(outsideFolder);
-    for (const folder of [...folders, ...clusters])
-      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    for (const folder of folders) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   });
 }
 
@@ -85,7 +81,7 @@ function stopProcesses(graceMs: number): void {
 /** Lists this process's descendants, and servers in its folders whose launcher a test has killed. @param known grows. */
 function ownProcesses(known: Set<number>): number[] {
   const table = processTable();
-  const isOrphan = (command: string) =>
+  const isOrphan = (command: string): boolean =>
     folders.some((folder) =>
       ['-D ', '--db-filename ', '--data-dir='].some((flag) => command.includes(flag + folder)),
     );
