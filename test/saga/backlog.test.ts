@@ -255,7 +255,9 @@ describe('a backlog of sagas', () => {
       });
 
       it('still ends a saga whose service keeps failing', async () => {
-        const { submit, work } = openQueue(short(), () => assert.fail('down'));
+        const { submit, work } = openQueue(short(), () => {
+          throw new Error('down');
+        });
 
         assert.equal(await work((await submit()).status), 'cancelled');
       });

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
 import { cleanUpAtExit } from '../../hammer/cleanup.js';
@@ -22,6 +23,11 @@ export async function mochaGlobalSetup(this: Runner): Promise<void> {
 
 /** Runs once after the last test file. The servers are started by the first test that asks for one. */
 export async function mochaGlobalTeardown(): Promise<void> {
+  // Mocha now rethrows an uncaught error, and Node would then exit without the cleanup.
+  process.prependListener('uncaughtException', (error) => {
+    process.stderr.write(`An error after the last test: ${inspect(error)}\n`);
+    process.exit(1);
+  });
   await Promise.all([stopStack(), stopRigs(), stopPostgres(), stopTemporal(), removeTestServer()]);
 }
 

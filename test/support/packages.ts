@@ -45,7 +45,19 @@ export type PackageName = 'core' | 'client';
 
 /** Packs a package of a build into a folder. @returns the tarball's path. */
 export const packIn = async (root: string, name: PackageName, folder: string): Promise<string> =>
-  (await runIn(root, 'npm', 'run', '--silent', `pack:${name}`, '--', folder)).trim();
+  (
+    await runIn(
+      root,
+      'env',
+      `TMPDIR=${temporaryFolder('packing')}`,
+      'npm',
+      'run',
+      '--silent',
+      `pack:${name}`,
+      '--',
+      folder,
+    )
+  ).trim();
 
 const packed: Partial<Record<PackageName, { readonly file: string; readonly bytes: Buffer }>> = {};
 
