@@ -11,7 +11,7 @@
  * 5. After a deadline without a result, the step is back at 1. The `Overflow` says for how long the service has returned
  *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long.
  *
- * A call that cannot queue, such as a compensation, stays in the main queue. Temporal retries it, and it goes first.
+ * A call that cannot queue, such as a compensation, stays in the main queue. It gets the next turn, and Temporal retries it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { activityInfo } from '@temporalio/activity';
@@ -70,7 +70,8 @@ export async function callAtPace(
   const { taskQueue, isLocal } = activityInfo();
   const { signal, canOverflow, timeoutMs = 0 } = attempt;
   const waitMs = timeoutMs * WAITING_SHARE;
-  if (taskQueue === limit.overflowQueue) return callInTurn(limit, attempt, call, waitMs);
+  if (taskQueue === limit.overflowQueue || call.isCompensation)
+    return callInTurn(limit, attempt, call, waitMs);
   const { key } = call;
   const hasTurn = await limit.throttle.takeTurn(
     canOverflow || isLocal
@@ -85,8 +86,8 @@ export async function callAtPace(
 }
 
 /**
- * Sends the call of a task from the overflow queue. It repeats a 429 within the attempt, so that the step keeps
- * its place.
+ * Sends a compensation, or the call of a task from the overflow queue. It repeats a 429 within the attempt, because the
+ * call would otherwise fall behind new orders.
  */
 async function callInTurn(
   limit: Limit,
@@ -102,7 +103,7 @@ async function callInTurn(
     throttle.takeTurn({
       key: call.key,
       signal,
-      place: response === undefined ? 'queued' : 'cannotQueue',
+      place: response === undefined && !call.isCompensation ? 'queued' : 'cannotQueue',
       patienceMs: endMs - performance.now(),
     });
   while (await takeTurn()) {
@@ -113,7 +114,11 @@ async function callInTurn(
     await sleep(delayMs, undefined, { signal });
   }
   const message = messageOf(call, response);
-  if (response === undefined || throttle.countOf(call.key) > MAX_UNCOUNTED_429S) {
+  if (
+    call.isCompensation ||
+    response === undefined ||
+    throttle.countOf(call.key) > MAX_UNCOUNTED_429S
+  ) {
     throw retried(attempt, message, response?.retryAfterMs);
   }
   throw overflowed(limit, call.key, message, delayAfter(response));

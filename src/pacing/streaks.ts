@@ -4,8 +4,11 @@ import type { CallResult } from './rate-limiter.js';
 /** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
 const STALLED_AFTER = { service: 3, call: 10 };
 
-/** If the service serves a call after this many, it is crowded, and another call's longer streak may be bad luck too. */
-const UNLUCKY_AFTER = 2;
+/**
+ * If the service serves a call after `min` 429s, it is crowded. Another call's streak may then be bad luck too, up to a
+ * length of `max`.
+ */
+const UNLUCKY = { min: 2, max: 30 };
 
 /** A call that ends elsewhere is never reported here, so the oldest are forgotten. */
 const MAX_KEYS = 10_000;
@@ -40,7 +43,7 @@ export function createStreaks(): Streaks {
     stalledMs(key) {
       const ofCallMs = Math.min(
         ageOf(ofCalls.get(key), STALLED_AFTER.call),
-        performance.now() - unluckyServedAtMs,
+        countOf(key) <= UNLUCKY.max ? performance.now() - unluckyServedAtMs : Infinity,
       );
       return Math.max(ofCallMs, ageOf(ofService, STALLED_AFTER.service));
     },
@@ -55,7 +58,7 @@ export function createStreaks(): Streaks {
 
   function end({ key, isCompensation }: PacedCall): void {
     if (!isCompensation) ofService = undefined;
-    if (countOf(key) >= UNLUCKY_AFTER) unluckyServedAtMs = performance.now();
+    if (countOf(key) >= UNLUCKY.min) unluckyServedAtMs = performance.now();
     ofCalls.delete(key);
   }
 }

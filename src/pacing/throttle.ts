@@ -22,6 +22,9 @@ const TUNING = {
   retries: { turnsPerServed: 1.1, isolatedAfter: 5 },
 };
 
+/** For this long after a compensation's 429, first calls need a turn too. They would take the allowance from its retry. */
+const YIELD_MS = 2_000;
+
 export interface PacingOptions {
   /**
    * Whether a call waits for a turn before it has had a 429 itself. That suits a service that makes several limited
@@ -50,6 +53,7 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
   const main = createRateLimiter(turnsPerServed);
   const isolated = createRateLimiter(turnsPerServed);
   const streaks = createStreaks();
+  let yieldsUntilMs = -Infinity;
   const limiterOf = (key: string): RateLimiter =>
     streaks.countOf(key) < isolatedAfter ? main : isolated;
 
@@ -61,10 +65,15 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
       if (limiterOf(key) === isolated) return isolated.takeTurn(-rejections, signal, patienceMs);
       if (place === 'queued') return true;
       if (rejections > 0) return main.takeTurn(PRIORITIES.cannotQueue, signal, patienceMs);
-      return !pacesFirstCall || main.takeTurn(PRIORITIES[place], signal, patienceMs);
+      const needsTurn = pacesFirstCall || performance.now() < yieldsUntilMs;
+      return !needsTurn || main.takeTurn(PRIORITIES[place], signal, patienceMs);
     },
     record(call, result) {
-      limiterOf(call.key).record(result);
+      const limiter = limiterOf(call.key);
+      if (call.isCompensation && result === 'limited' && limiter === main) {
+        yieldsUntilMs = performance.now() + YIELD_MS;
+      }
+      limiter.record(result);
       streaks.record(call, result);
     },
   };

@@ -112,6 +112,20 @@ for (const isPayment of [true, false]) {
       assert.equal(cancelled(steps), 0);
     });
 
+    it('gets compensations through while orders arrive faster than the limit', async () => {
+      const compensations = arrivals('healthy', 20, 0.3, 10_000).map((one) => ({
+        ...one,
+        isCompensation: true,
+      }));
+      const { steps } = await simulate({
+        isPayment,
+        service: () => tokenBucket(2),
+        steps: [...arrivals('order', 500, 5), ...compensations],
+      });
+
+      atMost(slowestHealthyMs(steps), 15_000);
+    });
+
     it('seldom calls a service that serves nothing, and ends its orders', async () => {
       const { steps, seconds, rejections } = await simulate({
         isPayment,

@@ -30,6 +30,7 @@ export interface Scenario {
 export interface Step {
   readonly key: string;
   readonly atMs: number;
+  readonly isCompensation?: boolean;
 }
 
 export interface EndedStep extends Step {
@@ -80,7 +81,11 @@ async function run(scenario: Scenario) {
   const steps = await Promise.all(
     scenario.steps.map(async (step): Promise<EndedStep> => {
       await sleep(step.atMs);
-      return { ...step, isDone: await runStep(step), elapsedMs: performance.now() - step.atMs };
+      return {
+        ...step,
+        isDone: await (step.isCompensation ? compensate : runStep)(step),
+        elapsedMs: performance.now() - step.atMs,
+      };
     }),
   );
   return { steps, rejections, retriedSteps: retried.size, seconds: performance.now() / 1_000 };
@@ -104,6 +109,12 @@ async function run(scenario: Scenario) {
     return true;
   }
 
+  async function compensate({ key }: Step) {
+    for (let backoffMs = 1_000; await attempt(workers[0]!, 'orders', key, true); backoffMs *= 2)
+      await sleep(backoffMs);
+    return true;
+  }
+
   function runInMainQueue(key: string) {
     return attempt(workers[random.between(0, workers.length - 1)]!, 'orders', key);
   }
@@ -122,9 +133,9 @@ async function run(scenario: Scenario) {
   }
 
   /** @returns the activity's failure, if it has one. */
-  async function attempt(worker: Worker, taskQueue: string, key: string) {
+  async function attempt(worker: Worker, taskQueue: string, key: string, isCompensation = false) {
     await hop();
-    const canOverflow = taskQueue === 'orders';
+    const canOverflow = taskQueue === 'orders' && !isCompensation;
     const context = {
       signal,
       canOverflow,
@@ -139,7 +150,7 @@ async function run(scenario: Scenario) {
     };
     try {
       await asyncLocalStorage.run({ info: { taskQueue, attempt: 1 } } as never, () =>
-        callAtPace(worker, context, { key, label: key, send }),
+        callAtPace(worker, context, { key, label: key, isCompensation, send }),
       );
       return undefined;
     } catch (error) {

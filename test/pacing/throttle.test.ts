@@ -133,7 +133,7 @@ describe('the throttle of a service', () => {
     assert.deepEqual(['any', 'unlucky', 'blocked'].map(throttle.stalledMs), [0, 0, 9]);
   });
 
-  it('does not count a call as stalled while others are served after repeated 429s', () => {
+  it('does not count a call as stalled while others are served after repeated 429s, up to 30 of its own', () => {
     limit('waiting', 10);
     limit('unlucky', 2);
     nowMs += 60_000;
@@ -141,5 +141,7 @@ describe('the throttle of a service', () => {
     nowMs += 1_000;
 
     assert.equal(throttle.stalledMs('waiting'), 1_000);
+    limit('waiting', 21);
+    assert.ok(throttle.stalledMs('waiting') > 60_000);
   });
 });
