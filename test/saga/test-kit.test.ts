@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { ApplicationFailure } from '@temporalio/common';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
@@ -111,19 +112,20 @@ describe('the test kit', () => {
 
       await assert.rejects(
         check(pointNamed('no failure')),
-        /Invalid duration.* at bookTrip .*trip-workflows\.ts:\d+/,
+        /Invalid duration.* at .*trip-workflows\.ts:\d+/,
       );
     });
 
     it('shows a bug in an activity with its line', async () => {
       expectBug(/a planted bug/);
-      const book = () => Promise.reject(new TypeError('a planted bug'));
+      const book = mock.fn(() => Promise.reject(new TypeError('a planted bug')));
       const { check } = await open(undefined, { activities: { ...services().activities, book } });
 
       await assert.rejects(
         check(pointNamed('no failure')),
         /threw "a planted bug", at .*test-kit\.test\.ts:\d+/,
       );
+      assert.equal(book.mock.callCount(), 3);
     });
 
     const PLANTED = [

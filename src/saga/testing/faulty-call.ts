@@ -11,6 +11,9 @@ import { final, retryable } from './injected.js';
 import { isTerminating } from './trial.js';
 import type { Call, Trial } from './trial.js';
 
+/** If no fault is injected, a bug that comes this often ends its step, so that the test need not wait for the deadline. */
+const MAX_BUG_REPEATS = 3;
+
 export interface Target {
   /** The trial's saga, or the one that follows its commit. */
   readonly saga: SagaDefinition;
@@ -89,7 +92,10 @@ export async function callWithFault(
       const stack = stackOf(error);
       const [frame] = isProgrammingError(stack) ? ownFramesOf(stack) : [];
       record(true, [note, `threw "${reasonOf(error)}"`, frame].filter(Boolean).join(', '));
-      throw error;
+      const repeats = frame ? trial.calls.filter((call) => call.note.endsWith(frame)).length : 0;
+      throw fault === undefined && repeats >= MAX_BUG_REPEATS
+        ? final(SAGA_FAILURES.stepUnknown)
+        : error;
     }
   }
 

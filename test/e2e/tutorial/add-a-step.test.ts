@@ -175,6 +175,10 @@ describe('steps.md and change-the-workflow.md, pasted into a clone,', function (
 
     const { json } = await api.post({ userId: 'ada', amount: 1_000, giftNote: 'For Grace' });
 
+    // An event has its copy of the row only until it is sent.
+    const restoreCopy = `update webhook_events e set snapshot = to_jsonb(o) from orders o
+      where o.order_id = e.order_id and o.gift_note is not null and e.body is not null`;
+    await until(async () => (await pool.query(restoreCopy)).rowCount === 1);
     assert.equal(await copies(), 2);
     await api.send(`/orders/${String(json['orderId'])}/redact`);
     assert.equal(await copies(), 0);
