@@ -20,8 +20,8 @@ describe("the payment service and the shop's Stripe account", () => {
     stripe = await startFakeStripe(options);
     return replica();
   }
-  async function replica(): Promise<StripeService> {
-    services.push(await startStripeService(database.pool, stripe));
+  async function replica(env = {}): Promise<StripeService> {
+    services.push(await startStripeService(database.pool, stripe, env));
     return services.at(-1)!;
   }
   const count = (wanted: string): number =>
@@ -133,7 +133,8 @@ describe("the payment service and the shop's Stripe account", () => {
     /** Starts a process whose first listing waits until the test ends. */
     async function stalled(): Promise<StripeService> {
       const listing = stripe.hold('list');
-      const service = await replica();
+      // By default the listing would time out after 8 s, just when a charge stops waiting for it.
+      const service = await replica({ STEP_TIMEOUT_MS: '60000' });
       await listing.arrived;
       return service;
     }
