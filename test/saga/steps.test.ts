@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { expectBug } from '../support/bugs.js';
 import { replay } from '../support/replay.js';
 import { resetToStart } from '../support/reset.js';
 import { gate, soldOut, startTourRig } from '../support/tour-rig.js';
@@ -185,6 +186,7 @@ describe('a saga’s steps', () => {
     [{ twist: 'commits too much' }, /can commit a result of 262144 bytes/],
   ] as const) {
     it(`show why they cannot commit, and can still be cancelled: ${error.source}`, async () => {
+      expectBug(error);
       const tour = await rig.start({}, body);
       await until(async () => (await rig.reconcile().then(tour.view)).workflowError !== undefined);
       assert.match((await tour.view()).workflowError ?? '', error);
@@ -199,6 +201,7 @@ describe('a saga’s steps', () => {
   }
 
   it('show why their workflow is wedged, until it is repaired', async () => {
+    expectBug(/after it had caught the failure/);
     const tour = await rig.start({ flight: soldOut }, { twist: 'catches' });
     const listed = async () =>
       (await rig.tours.needingAttention()).find(({ id }) => id === tour.id);

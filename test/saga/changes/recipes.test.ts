@@ -7,6 +7,7 @@ import { bindSaga, pending } from '../../../src/saga/client/index.js';
 import type { SagaDefinition } from '../../../src/saga/model/index.js';
 import { migrate } from '../../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../../src/saga/worker/index.js';
+import { expectBug } from '../../support/bugs.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { sharedTemporal } from '../../support/temporal.js';
@@ -108,6 +109,7 @@ describe('a saga whose steps are added, replaced, reordered and retired', () => 
   });
 
   it('leaves the new API’s saga to a new worker, and stays readable for the old API', async () => {
+    expectBug(/has no step/);
     const id = await current.start();
     const handle = client.workflow.getHandle((await viewOf(id)).workflowId);
     await old.workUntil(async () =>
