@@ -1,5 +1,6 @@
 /** Lets the tests of payment and inventory pass with further steps in the workflow. */
 import type { Activities } from '../../src/activities/index.js';
+import { declaredNameOf } from '../../src/domain/added-steps.js';
 import { stepOf } from '../../src/saga/model/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { startServer } from './local-server.js';
@@ -15,7 +16,7 @@ const SERVICES: Readonly<Record<string, (idempotencyKey: string) => object>> = {
 const BUILT_IN = ['check', 'payment', 'inventory', 'custom', 'capture'];
 
 /** @param name in a plan, such as `custom#points`. */
-export const isBuiltIn = (name: string): boolean => BUILT_IN.includes(name.split('#')[0]!);
+export const isBuiltIn = (name: string): boolean => BUILT_IN.includes(declaredNameOf(name));
 
 const ADDED_ACTIVITIES = Object.keys(orderSaga.steps)
   .filter((name) => !isBuiltIn(name))

@@ -11,7 +11,6 @@ import { SEED } from './seed.js';
 import { noteRunner } from './runner.js';
 import { stopStack } from './stack.js';
 import { stopTemporal } from './temporal.js';
-import { removeTestServer } from './time-skipping-server.js';
 
 cleanUpAtExit('tests');
 fc.configureGlobal({ seed: SEED });
@@ -28,7 +27,7 @@ export async function mochaGlobalTeardown(): Promise<void> {
     process.stderr.write(`An error after the last test: ${inspect(error)}\n`);
     process.exit(1);
   });
-  await Promise.all([stopStack(), stopRigs(), stopPostgres(), stopTemporal(), removeTestServer()]);
+  await Promise.all([stopStack(), stopRigs(), stopPostgres(), stopTemporal()]);
 }
 
 /** If TESTS_RAN_FILE is set, each test is recorded in that file, for `npm run test:named`. */

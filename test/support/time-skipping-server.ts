@@ -1,4 +1,4 @@
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
@@ -11,7 +11,6 @@ import { execute, startProcess } from './process.js';
 const MAIN_CLASS = 'io.temporal.testserver.TestServer';
 
 let wrapper: Promise<string> | undefined;
-let folder: string | undefined;
 
 /**
  * Starts the SDK's time-skipping test server, from the SDK's download or else from Maven Central. Its
@@ -70,13 +69,9 @@ async function joinServer(path: string): Promise<TestWorkflowEnvironment> {
   }
 }
 
-export async function removeTestServer(): Promise<void> {
-  if (folder !== undefined) await rm(folder, { recursive: true, force: true });
-}
-
 /** Resolves the pinned jars, and writes a script that starts the server on the port in its argument. */
 async function writeWrapper(): Promise<string> {
-  folder = temporaryFolder('test-server');
+  const folder = temporaryFolder('test-server');
   const pom = fileURLToPath(new URL('./test-server/pom.xml', import.meta.url));
   await execute('java', ['-version']);
   const classPath = await classPathOf(pom, folder);

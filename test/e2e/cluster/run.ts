@@ -6,6 +6,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cleanUpAtExit } from '../../../hammer/cleanup.js';
+import { MOCHA } from '../../support/build.js';
 import { runStep } from './deploy-step.js';
 import { createNamespace } from './namespace.js';
 import { startServers } from './servers.js';
@@ -58,7 +59,7 @@ async function migrate({ databaseUrl }: Servers): Promise<void> {
 }
 
 async function mocha({ temporalAddress, temporalPid }: Servers): Promise<number> {
-  const args = ['node_modules/mocha/bin/mocha.js', '--ignore', IGNORED, ...TESTS];
+  const args = [MOCHA, '--ignore', IGNORED, ...TESTS];
   const child = spawn(process.execPath, args, {
     env: {
       ...process.env,
