@@ -18,6 +18,12 @@ export function paymentWarning({ provider, stripe }: PaymentConfig): string | un
 
 export const isLiveKey = (key = ''): boolean => /^[sr]k_live_/.test(key.trim());
 
+/** An unknown separator leaves two secrets in one, or stays at the end of the first. */
+const areSigningSecrets = (secrets: readonly string[]): boolean =>
+  secrets.length > 0 &&
+  secrets.every((one) => /^whsec_(?!.*whsec_)[^;"']*$/.test(one)) &&
+  secrets.slice(0, -1).every((one) => /[\w=]$/.test(one));
+
 /** @param credentials of tenants and operators, by variable. A live key rules out the demo tokens. */
 export function readPaymentConfig(
   variables: Variables,
@@ -43,10 +49,7 @@ export function readPaymentConfig(
     reject('STRIPE_SECRET_KEY must begin with sk_test_, sk_live_ or rk_, and have no quotes.');
   }
   const webhookSecrets = webhookSecret?.split(/[\s,]+/).filter((one) => one !== '');
-  const areSigningSecrets =
-    webhookSecrets?.length !== 0 &&
-    webhookSecrets?.every((one) => /^whsec_[^;"']*$/.test(one)) !== false;
-  if (isStripe && !areSigningSecrets) {
+  if (isStripe && webhookSecrets !== undefined && !areSigningSecrets(webhookSecrets)) {
     reject(
       'STRIPE_WEBHOOK_SECRET must begin with whsec_, and have no quotes. Separate several secrets with commas.',
     );

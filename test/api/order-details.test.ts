@@ -190,6 +190,28 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
       assert.doesNotMatch(api.logLines.join(), /canary/);
     });
 
+    it('or warns once of each cause, but not of a probe', async () => {
+      const { payments } = parseConfig({ STRIPE_WEBHOOK_SECRET: SECRET });
+      const own = await startApi({ config: { payments } });
+      const event = eventOf('of another system');
+      const [wrong, old] = [sign(event, { secret: 'whsec_other' }), sign(event, { timestamp: 1 })];
+
+      for (const signature of [null, sign(event), wrong, wrong, old, old, wrong])
+        await send(event, signature, own);
+      const headers = { 'user-agent': 'Stripe/1.0 (+https://stripe.com/docs/webhooks)' };
+      await own.app.inject({ method: 'POST', url: '/stripe/webhook', headers });
+      await own.stop();
+
+      const warnings = own.logLines.filter((line) =>
+        /"level":(40|"warn").*STRIPE_WEBHOOK_SECRET/.test(line),
+      );
+      assert.deepEqual(
+        warnings.map((line) => /matches no secret|too old|no signature/.exec(line)?.[0]),
+        ['matches no secret', 'too old', 'no signature'],
+      );
+      assert.doesNotMatch(own.logLines.join(), /canary|whsec_/);
+    });
+
     it('without a rate limit, unless it is unsigned', async () => {
       const { payments } = parseConfig({ STRIPE_WEBHOOK_SECRET: SECRET });
       const strict = await startApi({ config: { payments, rateLimitPerMinute: 1 } });

@@ -189,7 +189,7 @@ describe('the command line, with Stripe and manual capture', () => {
     );
     assert.match(good.out, /^ok +payment provider +stripe, test mode: the key is accepted$/m);
     assert.match(good.out, /^warn +Stripe webhooks +off/m);
-    assert.match(withSecret.out, /^ok +Stripe webhooks /m);
+    assert.match(withSecret.out, /^ok +Stripe webhooks .*Not checked: .*STRIPE_WEBHOOK_SECRET/m);
     assert.match(bad.out, /^fail +payment provider .*\n +→ Check STRIPE_SECRET_KEY/m);
     assert.ok(!bad.out.includes(stripe.secretKey));
   });

@@ -175,3 +175,19 @@ function errorOf(env: Environment): string {
   }
   assert.fail(`${JSON.stringify(env)} was accepted`);
 }
+
+describe('several secrets in STRIPE_WEBHOOK_SECRET', () => {
+  const secretsOf = (separator: string) =>
+    parseConfig({ PAYMENT_PROVIDER: 'stripe', STRIPE_WEBHOOK_SECRET: `whsec_a${separator}whsec_b` })
+      .payments.stripe.webhookSecrets;
+
+  it('may be separated by commas or white space', () => {
+    for (const separator of [',', ', ', ' ', '\r\n'])
+      assert.deepEqual(secretsOf(separator), ['whsec_a', 'whsec_b']);
+  });
+
+  it('stop the start with any other separator', () => {
+    for (const separator of [';', '|', ':', '/', '+', '\\n', '，', '', '| ', ' | '])
+      assert.throws(() => secretsOf(separator), /STRIPE_WEBHOOK_SECRET .*with commas/, separator);
+  });
+});

@@ -1,5 +1,5 @@
 /** The routes that payment providers call. A notification only leads to a fresh read, so none can do harm. */
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance } from 'fastify';
 import { Type } from 'typebox';
 import { isOrderId } from '../../domain/order-id.js';
 import { isPastPayment } from '../../orders/steps.js';
@@ -11,6 +11,7 @@ import { createTokenCheck, unauthorized } from '../../platform/http/bearer-token
 import { Problem } from '../../platform/http/problem.js';
 import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from './context.js';
+import { createEventReader } from './stripe-signature.js';
 
 /** Only requests without a valid token or signature are limited, because a provider sends from few addresses. */
 const POLICY = { access: 'custom', limitBy: 'custom' } as const;
@@ -92,41 +93,21 @@ async function addStripeWebhook(
   secrets: readonly string[],
   context: RouteContext,
 ): Promise<void> {
-  const { webhooks } = (await import('stripe')).default;
+  const readEvent = await createEventReader(secrets);
   // The signature covers the bytes as they were sent.
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
 
   app.post('/stripe/webhook', { config: POLICY, schema: { hide: true } }, async (request) => {
-    const event = verify(request);
+    const event = readEvent(request);
+    if (event === undefined) {
+      context.limits.countUnknown(request);
+      throw new Problem(API_PROBLEMS['signature-invalid']);
+    }
     const type = String(event['type']);
     const isAfterCharge = /refund|dispute/.test(type);
     if (isAfterCharge || type.includes('payment_intent.'))
       await refresh(context, await orderIdOfEvent(context, event), isAfterCharge);
     return { received: true };
   });
-
-  function verify(request: FastifyRequest): Body {
-    const event = secrets.map((secret) => signedEvent(request, secret)).find(Boolean);
-    if (event !== undefined) return event;
-    context.limits.countUnknown(request);
-    throw new Problem(API_PROBLEMS['signature-invalid']);
-  }
-
-  /** `constructEvent` rejects thin events. */
-  function signedEvent({ body, headers }: FastifyRequest, secret: string): Body | undefined {
-    const header = headers['stripe-signature'] ?? '';
-    try {
-      const isSigned = webhooks.signature?.verifyHeader(
-        body as Buffer,
-        header,
-        secret,
-        webhooks.DEFAULT_TOLERANCE,
-      );
-      return isSigned ? fieldsOf(JSON.parse(String(body))) : undefined;
-    } catch {
-      // The SDK's error holds the whole body, which may have a client secret.
-      return undefined;
-    }
-  }
 }

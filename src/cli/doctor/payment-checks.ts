@@ -142,7 +142,10 @@ async function webhooks(api: string): Promise<Result> {
   const call = { method: 'POST', path: '/stripe/webhook', body: {} } as const;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await callService({ url: api, token: undefined }, call, signal);
-  if (response.status === 400) return ok(`the API verifies them at ${api}${call.path}`);
+  if (response.status === 400)
+    return ok(
+      `${api}${call.path} rejects an unsigned event. Not checked: whether STRIPE_WEBHOOK_SECRET is that of your endpoint. The API logs a warning if it is not`,
+    );
   if (response.status !== 404)
     return warn(`could not be checked: ${summaryOf(response)}`, 'See "API".');
   return warn(
