@@ -12,6 +12,8 @@ export const invalid = (detail: string): Problem =>
 export const UNTIL_UPGRADE =
   'until an operator has switched to workflow version 2 with "order-saga upgrade".';
 
+const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];
+
 /** The API's own problems. Protocol errors and order outcomes have their own tables. */
 export const API_PROBLEMS = problemTypes({
   'card-data-refused': {
@@ -20,11 +22,15 @@ export const API_PROBLEMS = problemTypes({
     detail:
       'Never send card numbers. Send the payment provider\'s token as paymentMethod. If an id of 14 to 19 digits matches by chance, give it a prefix, such as "id-".',
   },
+  'idempotency-key-reused': {
+    ...KEY_REUSED,
+    detail: `${KEY_REUSED.detail} Or look it up: an order with GET /orders?q={key}, and a refund with GET /orders/{orderId}/refunds. Do that first, because another key can charge or refund a second time.`,
+  },
   'idempotency-key-taken': {
     status: 409,
     title: 'Another deployment has used this key',
     detail:
-      'A deployment with another TASK_QUEUE in the same Temporal namespace has an order for this tenant and key. Nothing was charged here. Use a new key, or give each deployment its own namespace or tenant names.',
+      'A deployment with another TASK_QUEUE in the same Temporal namespace has an order for this tenant and key. Nothing was charged here, but that order may be paid. Look it up there, and use a new key only if it is another purchase. Give each deployment its own namespace or tenant names.',
   },
   'request-in-progress': {
     status: 409,

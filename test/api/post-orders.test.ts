@@ -131,6 +131,19 @@ describe('POST /orders with a worker', () => {
     assert.deepEqual(replayed(await api.post({ key })), replayed(first));
   });
 
+  it('tells a repeat with a new payment token how to find the paid order', async () => {
+    const key = randomUUID();
+    const first = await api.post({ key });
+
+    const other = await api.post({ key, body: { ...A_BODY, paymentMethod: 'pm_new' } });
+
+    const detail = String(other.json['detail']);
+    assert.match(detail, /may have taken effect/);
+    assert.doesNotMatch(detail, /use a new key/i);
+    const found = await api.get(/GET (\S+\{key\})/.exec(detail)![1]!.replace('{key}', key));
+    assert.ok(found.body.includes(String(first.json['orderId'])), found.body);
+  });
+
   it('treats an explicit default as another body, because requests are compared as sent', async () => {
     const key = randomUUID();
     await api.post({ key });

@@ -241,7 +241,8 @@ describe('order-saga stock, with counts and files,', () => {
 
   for (const [rows, says] of [
     ['B,"1,050"', /line 4 \("B"\): available is ambiguous/],
-    ['B,1.050', /line 4 \("B"\): available is ambiguous/],
+    ['B,1.050', /line 4 \("B"\): available is ambiguous.* 1 and a fraction, or 1050\./],
+    ['B,19.000', /"19.000" can mean 19, or 19000\. Write the whole number that you mean/],
     ['B,1,050', /line 4 .*more cells than the header/],
     ['B,1.5\nC,-1\nD,\nE', /line 4 .*whole number.*\nline 5 .*\nline 6 .*\nline 7 /],
     ['B,1.23E+05', /line 4 .*whole number/],

@@ -30,8 +30,13 @@ export function skuIn(cell: string, mustLookWestern: boolean): string {
 /** A whole number, with or without groups of three digits and zero decimals. */
 export function unitsIn(cell: string): number {
   const text = cell.normalize('NFKC').trim();
-  if (/^\+?[1-9]\d{0,2}[.,]\d{3}$/.test(text))
-    throw new Error(`available is ambiguous: ${shown(cell)}. Write it without a separator`);
+  const [, before, after] = /^\+?([1-9]\d{0,2})[.,](\d{3})$/.exec(text) ?? [];
+  if (before !== undefined && after !== undefined) {
+    const decimal = after === '000' ? before : `${before} and a fraction`;
+    throw new Error(
+      `available is ambiguous: ${shown(cell)} can mean ${decimal}, or ${before}${after}. Write the whole number that you mean`,
+    );
+  }
   const [, whole] =
     /^\+?(\d+)(?:[.,]0+)?$/.exec(text) ??
     /^\+?([1-9]\d{0,2}([ '’.,])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,]0+)?$/.exec(text) ??

@@ -69,7 +69,7 @@ export const PROTOCOL_PROBLEMS = problemTypes({
     status: 409,
     title: 'The key was used for another request',
     detail:
-      'This Idempotency-Key belongs to a request with other parameters. That request is not affected. For a new intent use a new key.',
+      'The first request with this Idempotency-Key had other parameters, and may have taken effect. Repeat it unchanged to get its result.',
   },
   'body-too-large': {
     status: 413,
