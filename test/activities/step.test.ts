@@ -289,6 +289,8 @@ describe('step activities', () => {
     const inHalfAMinute = new Date(Date.now() + 30_000).toUTCString();
     const cases = [
       ['7', { deadlineMs: 300_000 }, 7_000, 7_000],
+      ['6.0', { deadlineMs: 300_000 }, 6_000, 6_000],
+      ['1.5', { deadlineMs: 300_000 }, 1_500, 1_500],
       ['7', { deadlineMs: 20_000, spentMs: 10_000 }, 7_000, 7_000],
       ['7', { deadlineMs: 20_000, spentMs: 14_000 }, 2_000, 3_000],
       [inHalfAMinute, { deadlineMs: 900_000 }, 20_000, 30_000],
@@ -306,7 +308,7 @@ describe('step activities', () => {
   });
 
   it('sets no retry delay for a zero or invalid Retry-After, because Temporal would treat 0 as the last attempt', async () => {
-    for (const header of ['0', '-1', '1.5', '7, 7', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT']) {
+    for (const header of ['0', '-1', '1,5', '7, 7', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT']) {
       respond = script({ status: 503, headers: { 'retry-after': header } });
 
       const failure = await failureOf(() => run('chargePayment', CHARGE));
