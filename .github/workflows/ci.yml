@@ -104,6 +104,8 @@ jobs:
           create-args: actionlint etcd kubernetes-helm kubernetes-server
       - if: matrix.script == 'test:deploy'
         run: echo "${{ steps.tools.outputs.environment-path }}/bin" >> "$GITHUB_PATH"
+      - if: matrix.script == 'test:extended'
+        run: sudo apt-get update && sudo apt-get install --yes pgbouncer
       - run: npm ci
       - name: Run ${{ matrix.script }} as root
         # Postgres and some tests then run as other users, who must reach the checkout.

@@ -2,7 +2,7 @@ import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
-import { fileOfPackage } from './debian-package.js';
+import { fileOfRenamedPackage } from './debian-package.js';
 import { runProcess } from './process.js';
 
 export const RULES_FILE = fileURLToPath(new URL('../../grafana/alerts.yaml', import.meta.url));
@@ -23,7 +23,7 @@ export async function alertRules(): Promise<readonly Rule[]> {
 /** The path of promtool. @throws Error if it is missing and cannot be downloaded. */
 export async function promtool(): Promise<string> {
   if ((await runProcess('promtool', ['--version'])).exitCode === 0) return 'promtool';
-  return fileOfPackage('prometheus', async (root) => {
+  return fileOfRenamedPackage(['prometheus', 'promtool'], async (root) => {
     const path = join(root, 'usr/bin/promtool');
     return access(path).then(
       () => path,

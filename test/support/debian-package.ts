@@ -35,3 +35,9 @@ export async function fileOfPackage(
   if (unpacked === undefined) throw new Error(`The package ${name} lacks the expected file.`);
   return unpacked;
 }
+
+/** The same for a file that Debian 13 has moved to another package than that of Debian 12. */
+export const fileOfRenamedPackage = (
+  [older, newer]: readonly [string, string],
+  find: (root: string) => Promise<string | undefined>,
+): Promise<string> => fileOfPackage(older, find).catch(() => fileOfPackage(newer, find));

@@ -4,10 +4,13 @@ import { dirname, join } from 'node:path';
 import { temporaryFolder } from '../../hammer/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
-import { fileOfPackage } from './debian-package.js';
+import { fileOfPackage, fileOfRenamedPackage } from './debian-package.js';
 import { startProcess } from './process.js';
 
-const LIBRARIES = { 'libc-ares2': 'libcares.so.2', 'libevent-2.1-7': 'libevent-2.1.so.7' };
+const LIBRARIES = {
+  'libcares.so.2': ['libc-ares2', 'libcares2'],
+  'libevent-2.1.so.7': ['libevent-2.1-7', 'libevent-2.1-7t64'],
+} as const;
 
 /** Debian's PgBouncer in front of a database, in transaction mode and otherwise with its defaults. */
 export async function startPgBouncer(databaseUrl: string) {
@@ -15,8 +18,8 @@ export async function startPgBouncer(databaseUrl: string) {
     Promise.resolve([join(root, 'usr/sbin/pgbouncer')].find(existsSync)),
   );
   const libraries = await Promise.all(
-    Object.entries(LIBRARIES).map(([name, file]) =>
-      fileOfPackage(name, (root) => findLibrary(root, file)),
+    Object.entries(LIBRARIES).map(([file, names]) =>
+      fileOfRenamedPackage(names, (root) => findLibrary(root, file)),
     ),
   );
   const url = new URL(databaseUrl);
