@@ -9,6 +9,7 @@ import type { MetricsSource } from '../platform/metrics/route.js';
 import { watchLevel } from '../platform/postgres/level-guard.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
 import { connectionName } from '../platform/postgres/upgrade-level.js';
+import { driverUrl } from '../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { listenForOutcomes } from '../saga/postgres/index.js';
@@ -47,7 +48,7 @@ export async function serveApi(
   if (config.apiKeys.length === 0) await requireStoredTenants(pool, logger);
   const { client, namespace, close } = connectTemporal(temporalConfig(processEnvironment()));
   const outcomes = listenForOutcomes(
-    connectionString,
+    driverUrl(connectionString),
     (err) => logger.warn({ err }, 'lost the outcome feed; polling the rows until it is back'),
     applicationName,
   );

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { isFromFile } from '../platform/config.js';
 import { paymentWarning } from '../platform/payment-config.js';
+import { schemaWarnings } from '../platform/postgres/url.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres/place.js';
 import { PROCESSES } from './stack-file.js';
@@ -32,6 +33,7 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
     ['Temporal Web UI', addresses.temporalUi],
     ['Temporal', addresses.temporal],
     ['Postgres', addresses.postgres],
+    ...schemaWarnings(config).map((warning) => ['Warning', warning] as const),
     // Shown only if the orders database is embedded. The other two may be embedded without it.
     ['Password file', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
     ['Data', dataDir],

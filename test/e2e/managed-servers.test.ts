@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import proto from '@temporalio/proto';
+import pg from 'pg';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../console/browser.js';
 import { ORDER, SOLD_OUT } from '../faults/orders.js';
@@ -26,6 +27,9 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
   before(async () => {
     database = await createDatabase('orders');
     await database.pool.query('drop schema public cascade; create schema public');
+    await database.pool.query(
+      `alter database ${new URL(database.url).pathname.slice(1)} set DateStyle = 'SQL, DMY'`,
+    );
     pgBouncer = await startPgBouncer(database.url);
     stack = await startStack({
       DATABASE_URL: pgBouncer.url,
@@ -53,6 +57,15 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
     assert.equal((await database.pool.query('select from charges')).rowCount, keys.length);
     assert.equal((await stack.post(SOLD_OUT)).status, 422);
     order = idsOf(responses[0]!);
+  });
+
+  it('reads dates in its own style, and leaves the database’s to other clients', async () => {
+    const { json } = await stack.get(`/orders/${order.orderId}`);
+    const other = await new pg.Client(pgBouncer.url).connect();
+    const { rows } = await other.query('show DateStyle').finally(() => other.end());
+
+    assert.match(String(json['createdAt']), /^20\d\d-/);
+    assert.deepEqual(rows, [{ DateStyle: 'SQL, DMY' }]);
   });
 
   it('leaves no state on the sessions that PgBouncer shares', async () => {

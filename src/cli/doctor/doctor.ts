@@ -1,4 +1,5 @@
 import { fullDiskUnder } from '../../launcher/full-disk.js';
+import { schemaWarnings } from '../../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
@@ -53,6 +54,7 @@ export async function doctor(
     ]);
     return report(terminal, [
       ...envFileWarnings.map(envFileCheck),
+      ...schemaWarnings(config).map(databaseUrlCheck),
       ...addressCheck(deployment),
       ...(await withDiskCheck(stackFolder, checks.flat())),
     ]);
@@ -77,6 +79,11 @@ async function withDiskCheck(
 const envFileCheck = (warning: string): Check => ({
   name: 'env file',
   ...warn(warning, 'Fix it, and restart the processes that read the file.'),
+});
+
+const databaseUrlCheck = (warning: string): Check => ({
+  name: 'database URL',
+  ...warn(warning, 'See docs/deployment.md#share-a-database.'),
 });
 
 function addressCheck(deployment: Deployment): readonly Check[] {

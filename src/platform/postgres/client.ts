@@ -1,4 +1,5 @@
 import pg from 'pg';
+import { driverUrl } from './url.js';
 
 const UNTRUSTED =
   'The certificate of Postgres is checked in every sslmode, unlike in psql. To keep that, add sslrootcert=/path/to/ca.pem ' +
@@ -23,8 +24,24 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
 
 type Connected = (error: Error | null, client?: pg.Client) => void;
 
-/** A client whose failure to connect says how to get psql's behaviour. */
-export class DatabaseClient extends pg.Client {
+/** The method of `pg.Client` that lists what it sends at login. Its types leave it out. */
+interface Login {
+  getStartupConf(): Readonly<Record<string, string>>;
+}
+
+/** Every connection that the app queries. If it cannot connect, its error says how to get psql's behaviour. */
+export class DatabaseClient extends pg.Client implements Login {
+  constructor(config: pg.ClientConfig = {}) {
+    const { connectionString: url } = config;
+    super(url === undefined ? config : { ...config, connectionString: driverUrl(url) });
+  }
+
+  /** `pg` reads a date in any other style as null. A pooler keeps a login's style for each client, which a SET might leak. */
+  getStartupConf(): Readonly<Record<string, string>> {
+    const parameters = (pg.Client.prototype as unknown as Login).getStartupConf.call(this);
+    return { ...parameters, DateStyle: 'ISO, MDY' };
+  }
+
   override connect(): Promise<pg.Client>;
   override connect(callback: Connected): void;
   override connect(callback?: Connected): Promise<pg.Client> | undefined {

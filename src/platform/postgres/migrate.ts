@@ -3,14 +3,31 @@ import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
-import { CONNECT_TIMEOUT_MS, probe } from './pool.js';
+import { CONNECT_TIMEOUT_MS } from './pool.js';
 import { raiseLevel } from './upgrade-level.js';
+import { searchPathParameter } from './url.js';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
 export type DatabaseName = (typeof DATABASES)[number];
 
 /** A table that each schema has had since its first version. */
 export const FIRST_TABLES = { orders: 'claims', payment: 'charges', inventory: 'reservations' };
+
+/** A column of each first table, which tells it from a shop's table of the same name. */
+const FIRST_COLUMNS = { orders: 'key_digest', payment: 'charge_key', inventory: 'reservation_key' };
+
+const NAME_IS_TAKEN =
+  'Another program may use that name. Give Order Saga a database or a schema of its own: run "create schema order_saga", ' +
+  `and add the parameter ${searchPathParameter('order_saga')} to the URL. ` +
+  'If Order Saga already has data here, keep the URL and rename the other object, because no table moves.';
+
+/** By SQLSTATE. The first three are a duplicate table or index, type, and function. */
+const ADVICE: Readonly<Record<string, string>> = {
+  '42P07': NAME_IS_TAKEN,
+  '42710': NAME_IS_TAKEN,
+  '42723': NAME_IS_TAKEN,
+  '3F000': 'Create the schema that the search_path names, with this role as its owner.',
+};
 
 /**
  * Brings one schema to its newest version. Concurrent and interrupted calls are safe.
@@ -40,6 +57,10 @@ export async function migrate(
     );
     if (database === 'orders') await addOlderOrdersToSearch(client);
     return applied;
+  } catch (cause) {
+    const { code = '' } = Object(cause) as { readonly code?: string };
+    const advice = ADVICE[code];
+    throw advice === undefined ? cause : new Error(`${reasonOf(cause)}. ${advice}`, { cause });
   } finally {
     await client.end();
   }
@@ -69,8 +90,6 @@ export async function schemaVersions(
   );
   const versions = fileVersions[database];
   const has = await migratorOf(client, { ...migrations, versions }).getDatabaseVersion();
-  // The migrator takes a table that this role may not read for a missing one. Reading it throws the real cause.
-  if (has === 0) await probe(client, `select from ${migrations.table} limit 0`);
   return { has, newest: Math.max(...versions) };
 }
 
@@ -80,15 +99,24 @@ async function migrationsOf(
   client: pg.Pool | pg.ClientBase,
 ): Promise<Migrations> {
   const own = `schema_versions_${database}`;
-  const { rows } = await client.query<{ is_later: boolean }>(
-    `select to_regclass($1) is not null
-       or (to_regclass($2) is null and to_regclass('schema_versions') is not null) as is_later`,
-    [own, FIRST_TABLES[database]],
+  const { rows } = await client.query<{ table: string; column: string }>(
+    `select relname as table, attname as column from pg_class c join pg_attribute on attrelid = c.oid
+     where relname = any ($1) and relnamespace in (select oid from pg_namespace where nspname = any (current_schemas(false)))`,
+    [[own, 'schema_versions', ...Object.values(FIRST_TABLES)]],
   );
+  const hasTable = (name: string): boolean => rows.some(({ table }) => table === name);
+  const isPresent = (name: DatabaseName): boolean =>
+    rows.some(
+      ({ table, column }) => table === FIRST_TABLES[name] && column === FIRST_COLUMNS[name],
+    );
+  const isLater = hasTable(own) || (!isPresent(database) && hasTable('schema_versions'));
   return {
     folder: new URL(`../../../migrations/${database}`, import.meta.url),
-    table: rows[0]?.is_later === true ? own : 'schema_versions',
-    // Both services define this table alike, and share it in one database. Released files cannot change.
-    edit: (script) => script.replace(/(?<=create table )(?=idempotency_keys )/, 'if not exists '),
+    table: isLater ? own : 'schema_versions',
+    ...((isPresent('payment') || isPresent('inventory')) && { edit: shareKeysTable }),
   };
 }
+
+/** Both services define this table alike, and share it in one schema. Released files cannot change. */
+const shareKeysTable = (script: string): string =>
+  script.replace(/(?<=create table )(?=idempotency_keys )/, 'if not exists ');

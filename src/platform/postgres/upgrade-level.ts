@@ -1,7 +1,7 @@
 /** `order-saga upgrade` raises a deployment's level, which turns on what older processes cannot handle. */
 import type { Queryable } from '../../util/queryable.js';
 
-/** The level from which each feature is on. The first build of 0.1.0 (de654b5) handles level 1, its second build (dd6131c) level 2, 0.2.0 level 3, 0.3.0 level 4, and 0.4.0 level 5. */
+/** The level from which each feature is on. The first build of 0.1.0 (de654b5) handles level 1, its second build (dd6131c) level 2, 0.2.0 level 3, 0.3.0 level 4, and 0.4.0 and 0.5.0 level 5. */
 export const LEVELS = {
   /** Workflow input version 2: pending payments, manual capture, refunds, local steps and added steps. */
   workflowVersion2: 2,

@@ -32,3 +32,12 @@ export function isTransientPgError(error: unknown): boolean {
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
   return TRANSIENT_SQLSTATE.test(code) || LOST_CONNECTION.test(error.message);
 }
+
+/**
+ * The error for a date that `pg` has read as null.
+ * @internal
+ */
+export const unreadableDates = (): Error =>
+  new Error(
+    "pg cannot read dates in the DateStyle of this connection. Run: alter role NAME set DateStyle = 'ISO'",
+  );

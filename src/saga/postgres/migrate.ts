@@ -2,8 +2,10 @@ import { readdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import Postgrator from 'postgrator';
+import type { Queryable } from '../../util/queryable.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { borrow } from './borrow.js';
+import { unreadableDates } from './errors.js';
 
 /**
  * Numbered SQL files, and the table that records which of them have run.
@@ -36,40 +38,48 @@ const BEGIN = `begin isolation level read committed; set local statement_timeout
   select pg_advisory_xact_lock(${MIGRATION_LOCK});
   set local lock_timeout = ${LOCK_TIMEOUT_MS}`;
 
-/** The table as the migrator would create it. */
-const CREATE_VERSIONS = `create table saga_migrations (version bigint primary key, name text, md5 text, run_at timestamptz);
-  insert into saga_migrations (version) values (0)`;
-
 /**
  * Creates or updates the library's tables, whose names begin with `saga_`. Call it at each start or deploy.
  * Concurrent and interrupted calls are safe. If the pool's `search_path` has no such tables, they go into its first schema.
  *
  * @returns the versions that this call applied.
+ * @throws Error if the pool's `DateStyle` is one that `pg` cannot read.
  * @example
  * const pool = new pg.Pool({ connectionString });
  * await migrate(pool);
  */
 export function migrate(pool: pg.Pool): Promise<readonly number[]> {
-  return borrow(pool, (client) => applyMigrations(client, () => prepareVersions(client)));
+  const folder = new URL('../../../migrations/saga', import.meta.url);
+  return borrow(pool, async (client) => {
+    const { rows } = await client.query<{ now: unknown }>('select now()');
+    if (rows[0]?.now === null) throw unreadableDates();
+    return applyMigrations(client, () => Promise.resolve({ folder, table: 'saga_migrations' }));
+  });
 }
 
-/** The migrator looks for its table in every schema, so it would not create one in a second schema. */
-async function prepareVersions(client: pg.ClientBase): Promise<Migrations> {
-  const table = 'saga_migrations';
+/** Postgrator looks for its table in every schema, and this only on the `search_path`. */
+async function hasTable(db: Queryable, table: string): Promise<boolean> {
   // Not `to_regclass`, whose cache may miss a table that was created while this call waited for the lock.
-  const { rowCount } = await client.query(
+  const { rows } = await db.query(
     'select from pg_tables where tablename = $1 and schemaname = any (current_schemas(false))',
     [table],
   );
-  if (rowCount === 0) await client.query(CREATE_VERSIONS);
-  return { folder: new URL('../../../migrations/saga', import.meta.url), table };
+  return rows.length > 0;
+}
+
+/** Creates the table of versions as Postgrator would, if it did not take another schema's for it. */
+async function prepareVersions(client: pg.ClientBase, { table }: Migrations): Promise<void> {
+  if (await hasTable(client, table)) return;
+  await client.query(`create table ${table} (version bigint primary key, name text, md5 text, run_at timestamptz);
+    insert into ${table} (version) values (0)`);
 }
 
 /**
- * Applies each pending version in a transaction of its own, under a lock. Close the client after an error.
+ * Applies each pending version in a transaction of its own, under a lock. An empty database gets all versions in one,
+ * so that a failure leaves nothing among another program's tables. Close the client after an error.
  *
  * @param locate called under the lock.
- * @param onCreated runs in the last version's transaction, if this call began with an empty database.
+ * @param onCreated runs in the transaction that fills an empty database.
  * @internal
  */
 export async function applyMigrations(
@@ -80,16 +90,18 @@ export async function applyMigrations(
   const applied: number[] = [];
   for (;;) {
     await client.query(BEGIN);
-    const migrator = migratorOf(client, await locate());
+    const migrations = await locate();
+    await prepareVersions(client, migrations);
+    const migrator = migratorOf(client, migrations);
     const has = await migrator.getDatabaseVersion();
     const later = (await migrator.getMigrations())
       .map(({ version }) => version)
       .filter((version) => version > has);
-    const isLast = later.length <= 1;
-    const next = later.length === 0 ? has : Math.min(...later);
+    const isLast = has === 0 || later.length <= 1;
+    const next = isLast ? Math.max(has, ...later) : Math.min(...later);
     // Also checks the applied files against their stored checksums.
     applied.push(...(await migrator.migrate(String(next))).map(({ version }) => version));
-    if (isLast && applied[0] === 1) await onCreated?.();
+    if (has === 0) await onCreated?.();
     await client.query('commit');
     if (isLast) return applied;
   }
@@ -101,7 +113,7 @@ export async function applyMigrations(
  */
 export function migratorOf(db: pg.Pool | pg.ClientBase, source: Migrations): Postgrator {
   const { folder, table, edit } = source;
-  return new Migrator(source, {
+  return new Migrator(db, source, {
     // The folder's path may contain characters that a glob pattern reads as wildcards.
     migrationPattern: `${fileURLToPath(folder).replaceAll(/[\\[\]{}()*?!+@]/g, '\\$&')}/*.sql`,
     driver: 'pg',
@@ -113,18 +125,20 @@ export function migratorOf(db: pg.Pool | pg.ClientBase, source: Migrations): Pos
   });
 }
 
-/** Corrects two cases in which Postgrator takes a database for up to date. */
+/** Corrects the cases in which Postgrator misjudges what a database has. */
 class Migrator extends Postgrator {
+  readonly #db: Queryable;
   readonly #source: Migrations;
 
-  constructor(source: Migrations, options: Postgrator.Options) {
+  constructor(db: Queryable, source: Migrations, options: Postgrator.Options) {
     super(options);
+    this.#db = db;
     this.#source = source;
   }
 
   /** The version before the first file that has not run. The highest may be a fork's 9000, which would hide a new 25. */
   override async getDatabaseVersion(): Promise<number> {
-    if ((await super.getDatabaseVersion()) === 0) return 0;
+    if (!(await hasTable(this.#db, this.#source.table))) return 0;
     const { rows } = await this.runQuery(`select version from ${this.#source.table}`);
     const applied = (rows as { version: unknown }[]).map(({ version }) => Number(version));
     const versions =

@@ -6,6 +6,7 @@ import type {
   StepNotes,
   StepRecord,
 } from '../common/index.js';
+import { unreadableDates } from './errors.js';
 
 export type Columns = Readonly<Record<string, unknown>>;
 
@@ -104,6 +105,7 @@ export const columnsOf = ({ id, columns }: SagaTable<unknown>): string =>
 
 /** @internal */
 export function toSagaRow<Input>(table: SagaTable<Input>, row: Columns): SagaRow<Input> {
+  if (row['created_at'] === null && row['updated_at'] === null) throw unreadableDates();
   const state = Object.entries(STATE_COLUMNS).map(([field, column]) => [field, row[column]]);
   const fields = { ...Object.fromEntries(state), id: row[table.id] } as SagaRow;
   // The application may have told `pg` to return timestamps as text.

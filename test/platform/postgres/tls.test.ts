@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { migrate } from '../../../src/platform/postgres/migrate.js';
+import { startTlsProxy } from '../../support/postgres-tls.js';
 import { createDatabase, openPool } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
 describe('a URL with which psql connects', () => {
   let database: TestDatabase;
-  let server: Server;
+  let proxy: Awaited<ReturnType<typeof startTlsProxy>>;
   let plain: string;
   let secured: string;
 
@@ -24,25 +20,11 @@ describe('a URL with which psql connects', () => {
     const url = new URL(database.url);
     url.search = '';
     plain = url.href;
-    const target = { host: url.hostname, port: Number(url.port) };
-    const args = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=db.example -keyout -'.split(' ');
-    const pem = execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'] });
-    // Adds TLS with a self-signed certificate to the test server.
-    server = createServer((socket) => {
-      socket.once('data', () => {
-        socket.write('S');
-        const tls = new TLSSocket(socket, { isServer: true, key: pem, cert: pem });
-        const upstream = connect(target).on('error', () => tls.destroy());
-        tls.on('error', () => undefined).on('close', () => upstream.destroy());
-        tls.pipe(upstream).pipe(tls);
-      });
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    url.port = String((server.address() as AddressInfo).port);
-    secured = url.href;
+    proxy = await startTlsProxy(plain);
+    secured = proxy.url;
   });
   after(async () => {
-    server.close();
+    proxy.stop();
     await database.drop();
   });
 
@@ -54,6 +36,19 @@ describe('a URL with which psql connects', () => {
       await assert.rejects(migrate('payment', `${secured}?sslmode=${mode}`), advice);
     });
   }
+
+  for (const more of ['', '&sslmode=verify-full', '&sslmode=require&uselibpqcompat=true']) {
+    it(`verifies the server with sslrootcert=system${more}`, async () => {
+      await assert.rejects(
+        select(`${secured}?sslrootcert=system${more}`),
+        /self-signed certificate/,
+      );
+    });
+  }
+
+  it('names the conflict of sslrootcert=system and sslmode=disable', async () => {
+    await assert.rejects(select(`${plain}?sslmode=disable&sslrootcert=system`), /Remove one/);
+  });
 
   it('connects as the error says', async () => {
     await assert.doesNotReject(select(`${secured}?sslmode=require&uselibpqcompat=true`));

@@ -1,0 +1,49 @@
+/** The parameters of a database URL that other tools understand, and `pg` does not. */
+import type { Config } from '../config.js';
+import { DATABASES } from '../settings/servers.js';
+
+const SYSTEM_ROOTS = /(?<=[?&]sslrootcert=)system(?=&|$)/;
+
+/** Such as Prisma's `schema`, JDBC's `currentSchema` and pgx's `search_path`. */
+const SCHEMA_PARAMETER = /schema|search.?path/i;
+
+/**
+ * Translates `sslrootcert=system`, which `pg` would open as a file. As in psql, it implies `sslmode=verify-full`.
+ *
+ * @throws Error if the URL also turns the verification off.
+ */
+export function driverUrl(url: string): string {
+  if (!SYSTEM_ROOTS.test(url)) return url;
+  const mode = new URL(url).searchParams.get('sslmode');
+  if (mode === 'disable' || mode === 'no-verify')
+    throw new Error(`The database URL has sslrootcert=system and sslmode=${mode}. Remove one.`);
+  // `pg` ignores an empty path, and takes the last of two modes.
+  return `${url.replace(SYSTEM_ROOTS, '')}&sslmode=verify-full`;
+}
+
+/** The parameter that selects a schema, for both `pg` and psql. */
+export function searchPathParameter(schema: string): string {
+  // Postgres folds an unquoted name to lower case.
+  const name = /^[^",]*[A-Z][^",]*$/.test(schema) ? `"${schema}"` : schema;
+  return `options=${encodeURIComponent(`-csearch_path=${name.replaceAll(' ', '\\ ')}`)}`;
+}
+
+/** Warns of each schema that a URL names in vain. Obeying it would hide the tables that a deployment already has. */
+export function schemaWarnings(config: Config): readonly string[] {
+  return (['databaseUrl', 'paymentDatabaseUrl', 'inventoryDatabaseUrl'] as const).flatMap((field) =>
+    ignoredSchemas(config[field]).map(
+      ([parameter, schema]) =>
+        `${DATABASES[field].name} has ${parameter}=${schema}, which is ignored: the tables are on the role's search_path, usually in public. ` +
+        `For a new deployment, write ${searchPathParameter(schema)} instead. If this one has data, only remove the parameter, because no table moves.`,
+    ),
+  );
+}
+
+function ignoredSchemas(url: string | undefined): readonly (readonly [string, string])[] {
+  if (url === undefined) return [];
+  const { searchParams } = new URL(url);
+  if (/search.path/.test(searchParams.get('options') ?? '')) return [];
+  return [...searchParams].filter(
+    ([parameter, schema]) => SCHEMA_PARAMETER.test(parameter) && !['', 'public'].includes(schema),
+  );
+}

@@ -1,0 +1,32 @@
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { connect, createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { TLSSocket } from 'node:tls';
+import { temporaryFolder } from '../../hammer/cleanup.js';
+import { execute } from './process.js';
+
+/** Adds TLS to a test database, with a self-signed certificate for localhost. */
+export async function startTlsProxy(databaseUrl: string) {
+  const url = new URL(databaseUrl);
+  const target = { host: url.hostname, port: Number(url.port) };
+  const certificateFile = join(temporaryFolder('tls'), 'certificate.pem');
+  const args = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout - -out'.split(' ');
+  const { stdout: key } = await execute('openssl', [...args, certificateFile]);
+  const cert = await readFile(certificateFile);
+  const server = createServer((socket) => {
+    socket.on('error', () => undefined);
+    socket.once('data', () => {
+      socket.write('S');
+      const tls = new TLSSocket(socket, { isServer: true, key, cert });
+      const upstream = connect(target).on('error', () => tls.destroy());
+      tls.on('error', () => undefined).on('close', () => upstream.destroy());
+      tls.pipe(upstream).pipe(tls);
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  url.host = `localhost:${(server.address() as AddressInfo).port}`;
+  url.search = '';
+  return { url: url.href, certificateFile, stop: () => void server.close() };
+}
