@@ -53,7 +53,7 @@ describe('a stack in a shop’s hosted database, with its own tables, DateStyle 
     const createdMs = Date.parse(String(json['createdAt']));
     assert.ok(createdMs >= begunMs && createdMs <= Date.now(), String(json['createdAt']));
     assert.equal((await database.pool.query('select from saga.orders')).rowCount, 2);
-    assert.match((await cli('audit')).output, /0 differences/);
+    assert.match((await cli('audit')).output, /Orders: 2, with differences: 0/);
     assert.doesNotMatch(await stack.log('api'), /lost the outcome feed/);
   });
 
