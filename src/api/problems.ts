@@ -24,7 +24,7 @@ export const API_PROBLEMS = problemTypes({
   },
   'idempotency-key-reused': {
     ...KEY_REUSED,
-    detail: `${KEY_REUSED.detail} Or look it up: an order with GET /orders?q={key}, and a refund with GET /orders/{orderId}/refunds. Do that first, because another key can charge or refund a second time.`,
+    detail: `${KEY_REUSED.detail} Or look it up: an order with GET /orders?q={URL-encoded key} or "order-saga list -q KEY", and a refund with GET /orders/{orderId}/refunds. Do that first, because another key can charge or refund a second time.`,
   },
   'idempotency-key-taken': {
     status: 409,

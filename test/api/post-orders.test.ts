@@ -132,7 +132,7 @@ describe('POST /orders with a worker', () => {
   });
 
   it('tells a repeat with a new payment token how to find the paid order', async () => {
-    const key = randomUUID();
+    const key = `a+b#${randomUUID()}`;
     const first = await api.post({ key });
 
     const other = await api.post({ key, body: { ...A_BODY, paymentMethod: 'pm_new' } });
@@ -140,7 +140,9 @@ describe('POST /orders with a worker', () => {
     const detail = String(other.json['detail']);
     assert.match(detail, /may have taken effect/);
     assert.doesNotMatch(detail, /use a new key/i);
-    const found = await api.get(/GET (\S+\{key\})/.exec(detail)![1]!.replace('{key}', key));
+    const found = await api.get(
+      /GET (\S+)\{URL-encoded key\}/.exec(detail)![1]! + encodeURIComponent(key),
+    );
     assert.ok(found.body.includes(String(first.json['orderId'])), found.body);
   });
 

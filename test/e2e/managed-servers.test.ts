@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import proto from '@temporalio/proto';
 import pg from 'pg';
+import { migrate } from '../../src/platform/postgres/migrate.js';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../console/browser.js';
 import { ORDER, SOLD_OUT } from '../faults/orders.js';
@@ -74,6 +75,12 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
 
     assert.deepEqual((await stack.ordersPool.query(sql)).rows, [{ left: '0', timeout: '0' }]);
     assert.doesNotMatch(pgBouncer.log(), /WARNING|ERROR/);
+  });
+
+  it('says where to set a search_path that PgBouncer rejects', async () => {
+    const url = new URL('?options=-csearch_path%3Dsaga', pgBouncer.url);
+
+    await assert.rejects(migrate('orders', url.href), /alter role NAME set search_path/);
   });
 
   it('has no payment token in the history', async () => {

@@ -69,6 +69,24 @@ describe("the library's migrate, with its tables in the public schema,", () => {
     assert.deepEqual([await apply(), await apply()], [[4, 9001], []]);
   });
 
+  it('commits between a fork’s files, also in an empty database', async () => {
+    const folder = temporaryFolder('migrations');
+    const migrations = { folder: pathToFileURL(folder), table: 'forked' };
+    const scripts = {
+      1: 'create table tree (id int primary key, parent int references tree initially deferred)',
+      9000: 'insert into tree values (1, 1)',
+      9001: 'alter table tree add column name text',
+    };
+    for (const [version, script] of Object.entries(scripts))
+      writeFileSync(`${folder}/${version}.do.sql`, script);
+
+    const applied = await borrow(database.pool, (client) =>
+      applyMigrations(client, () => Promise.resolve(migrations)),
+    );
+
+    assert.deepEqual(applied, [1, 9000, 9001]);
+  });
+
   it('keeps using tables that come later in the search path', async () => {
     assert.deepEqual(await migrateIn('"Second",public'), []);
   });

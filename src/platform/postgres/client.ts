@@ -6,7 +6,7 @@ const UNTRUSTED =
   'to the URL, and use a host that the certificate names. For the weaker checks that psql makes with prefer, require ' +
   'and verify-ca, add uselibpqcompat=true.';
 
-/** What to change in the URL, by the error's code and message. In each of these cases psql may well connect. */
+/** What to change in the URL, by the error's code and message. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [
     /SELF_SIGNED_CERT|UNABLE_TO_(VERIFY|GET_ISSUER)|ERR_TLS_CERT_ALTNAME|CERT_HAS_EXPIRED/,
@@ -20,6 +20,10 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     /no encryption|SSL off|SSL required|connection is insecure/,
     'Unlike psql, a URL without sslmode uses no TLS. Add sslmode=verify-full, or uselibpqcompat=true&sslmode=require for what psql does.',
   ],
+  [
+    /unsupported startup parameter.*options/,
+    'A pooler may not pass options on. Remove them from the URL, and set them on a role that only Order Saga uses, as in: alter role NAME set search_path = order_saga.',
+  ],
 ];
 
 type Connected = (error: Error | null, client?: pg.Client) => void;
@@ -29,7 +33,7 @@ interface Login {
   getStartupConf(): Readonly<Record<string, string>>;
 }
 
-/** Every connection that the app queries. If it cannot connect, its error says how to get psql's behaviour. */
+/** Every connection that the app queries. If it cannot connect, its error says what to change in the URL. */
 export class DatabaseClient extends pg.Client implements Login {
   constructor(config: pg.ClientConfig = {}) {
     const { connectionString: url } = config;

@@ -16,18 +16,11 @@ export const FIRST_TABLES = { orders: 'claims', payment: 'charges', inventory: '
 /** A column of each first table, which tells it from a shop's table of the same name. */
 const FIRST_COLUMNS = { orders: 'key_digest', payment: 'charge_key', inventory: 'reservation_key' };
 
-const NAME_IS_TAKEN =
-  'Another program may use that name. Give Order Saga a database or a schema of its own: run "create schema order_saga", ' +
-  `and add the parameter ${searchPathParameter('order_saga')} to the URL. ` +
-  'If Order Saga already has data here, keep the URL and rename the other object, because no table moves.';
+/** The SQLSTATEs of a duplicate table or index, type, and function. */
+const NAME_IS_TAKEN = ['42P07', '42710', '42723'];
 
-/** By SQLSTATE. The first three are a duplicate table or index, type, and function. */
-const ADVICE: Readonly<Record<string, string>> = {
-  '42P07': NAME_IS_TAKEN,
-  '42710': NAME_IS_TAKEN,
-  '42723': NAME_IS_TAKEN,
-  '3F000': 'Create the schema that the search_path names, with this role as its owner.',
-};
+/** The SQLSTATE of a `search_path` without a schema that the role can use. */
+const NO_SCHEMA = '3F000';
 
 /**
  * Brings one schema to its newest version. Concurrent and interrupted calls are safe.
@@ -58,12 +51,23 @@ export async function migrate(
     if (database === 'orders') await addOlderOrdersToSearch(client);
     return applied;
   } catch (cause) {
-    const { code = '' } = Object(cause) as { readonly code?: string };
-    const advice = ADVICE[code];
+    const advice = adviceFor(database, cause);
     throw advice === undefined ? cause : new Error(`${reasonOf(cause)}. ${advice}`, { cause });
   } finally {
     await client.end();
   }
+}
+
+function adviceFor(database: DatabaseName, error: unknown): string | undefined {
+  const { code = '' } = Object(error) as { readonly code?: string };
+  if (code === NO_SCHEMA)
+    return 'Create the schema that the search_path names. If it exists, grant this role usage and create on it.';
+  if (!NAME_IS_TAKEN.includes(code)) return undefined;
+  return (
+    'Another program may use that name. Give Order Saga a database or a schema of its own: run "create schema order_saga", ' +
+    `and add the parameter ${searchPathParameter('order_saga')} to the database URL for ${database}. ` +
+    'If that URL already has data of Order Saga, keep it and rename the other object, because no table moves.'
+  );
 }
 
 /** Each batch commits, so that orders go on meanwhile and an interrupted call resumes. */

@@ -13,12 +13,13 @@ const SCHEMA_PARAMETER = /schema|search.?path/i;
  * @throws Error if the URL also turns the verification off.
  */
 export function driverUrl(url: string): string {
-  if (!SYSTEM_ROOTS.test(url)) return url;
+  const withoutFragment = url.replace(/#.*/s, '');
+  if (!SYSTEM_ROOTS.test(withoutFragment)) return url;
   const mode = new URL(url).searchParams.get('sslmode');
   if (mode === 'disable' || mode === 'no-verify')
     throw new Error(`The database URL has sslrootcert=system and sslmode=${mode}. Remove one.`);
   // `pg` ignores an empty path, and takes the last of two modes.
-  return `${url.replace(SYSTEM_ROOTS, '')}&sslmode=verify-full`;
+  return `${withoutFragment.replace(SYSTEM_ROOTS, '')}&sslmode=verify-full`;
 }
 
 /** The parameter that selects a schema, for both `pg` and psql. */

@@ -75,11 +75,10 @@ async function prepareVersions(client: pg.ClientBase, { table }: Migrations): Pr
 }
 
 /**
- * Applies each pending version in a transaction of its own, under a lock. An empty database gets all versions in one,
- * so that a failure leaves nothing among another program's tables. Close the client after an error.
+ * Applies the pending versions in transactions, under a lock. Close the client after an error.
  *
  * @param locate called under the lock.
- * @param onCreated runs in the transaction that fills an empty database.
+ * @param onCreated runs in the first transaction of an empty database.
  * @internal
  */
 export async function applyMigrations(
@@ -97,14 +96,24 @@ export async function applyMigrations(
     const later = (await migrator.getMigrations())
       .map(({ version }) => version)
       .filter((version) => version > has);
-    const isLast = has === 0 || later.length <= 1;
-    const next = isLast ? Math.max(has, ...later) : Math.min(...later);
+    const next = nextVersion(has, later);
     // Also checks the applied files against their stored checksums.
     applied.push(...(await migrator.migrate(String(next))).map(({ version }) => version));
     if (has === 0) await onCreated?.();
     await client.query('commit');
-    if (isLast) return applied;
+    if (later.every((version) => version <= next)) return applied;
   }
+}
+
+/**
+ * The version at which the next transaction ends. An empty database gets the versions from 1 to the first gap at once, so
+ * that a failure leaves nothing among another program's tables. A fork's 9000 and 9001 may need a commit between them.
+ */
+function nextVersion(has: number, later: readonly number[]): number {
+  if (later.length === 0) return has;
+  let next = Math.min(...later);
+  while (has === 0 && later.includes(next + 1)) next += 1;
+  return next;
 }
 
 /**

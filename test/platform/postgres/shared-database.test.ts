@@ -108,6 +108,13 @@ describe('a shop’s own database', () => {
       await database.pool.query(`delete from ${table} where false`);
   });
 
+  it('may have added the missing key itself', async () => {
+    await migrate('orders', database.url);
+    await database.pool.query('delete from schema_versions where version = 25');
+
+    assert.deepEqual(await migrate('orders', database.url), [25]);
+  });
+
   for (const style of ['SQL, DMY', 'German', 'Postgres, MDY']) {
     describe(`with DateStyle = '${style}'`, () => {
       beforeEach(() =>

@@ -37,7 +37,13 @@ describe('a URL with which psql connects', () => {
     });
   }
 
-  for (const more of ['', '&sslmode=verify-full', '&sslmode=require&uselibpqcompat=true']) {
+  for (const more of [
+    '',
+    '#1',
+    '&application_name=shop#1',
+    '&sslmode=verify-full',
+    '&sslmode=require&uselibpqcompat=true',
+  ]) {
     it(`verifies the server with sslrootcert=system${more}`, async () => {
       await assert.rejects(
         select(`${secured}?sslrootcert=system${more}`),

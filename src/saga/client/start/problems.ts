@@ -6,7 +6,10 @@ const PROBLEMS = {
     400,
     'Send one Idempotency-Key of 1 to 255 visible ASCII characters.',
   ],
-  'idempotency-key-reused': [409, 'This Idempotency-Key was used for a different request.'],
+  'idempotency-key-reused': [
+    409,
+    'This Idempotency-Key was used for a different request. That request may have taken effect. Repeat it unchanged to get its result.',
+  ],
   'idempotency-key-taken': [
     409,
     'Another deployment in the same Temporal namespace has used this Idempotency-Key.',
