@@ -1,5 +1,5 @@
 /**
- * `tsx test/run-suite.ts <suite> [mocha options]`: builds the product and runs one suite of `suites.ts`.
+ * `node --import=tsx test/run-suite.ts <suite> [mocha options]`: builds the product and runs one suite of `suites.ts`.
  * With options, such as `--grep`, the suite runs in one process.
  */
 import { spawn } from 'node:child_process';
