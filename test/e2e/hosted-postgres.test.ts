@@ -7,6 +7,7 @@ import type { TestDatabase } from '../support/postgres.js';
 import { execute } from '../support/process.js';
 import { startStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
+import { until } from '../support/until.js';
 
 describe('a stack in a shop’s hosted database, with its own tables, DateStyle and publication,', () => {
   let database: TestDatabase;
@@ -54,7 +55,9 @@ describe('a stack in a shop’s hosted database, with its own tables, DateStyle 
     assert.ok(createdMs >= begunMs && createdMs <= Date.now(), String(json['createdAt']));
     assert.equal((await database.pool.query('select from saga.orders')).rowCount, 2);
     assert.match((await cli('audit')).output, /Orders: 2, with differences: 0/);
-    assert.doesNotMatch(await stack.log('api'), /lost the outcome feed/);
+    // The outcome feed has a connection of its own.
+    const listening = `select from pg_stat_activity where datname = current_database() and query like 'listen %'`;
+    await until(async () => (await database.pool.query(listening)).rows.length > 0);
   });
 
   it('warns of Prisma’s parameter, and leaves those tables where they are', async () => {
