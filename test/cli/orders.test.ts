@@ -86,7 +86,7 @@ describe('the command line', () => {
     assert.deepEqual([rejected.exitCode, rejected.out], [3, '']);
     assert.match(
       rejected.err,
-      /\(409 idempotency-key-reused\)\.\n.*For a new intent use a new key/,
+      /\(409 idempotency-key-reused\)\.\n.*may have taken effect.*order-saga list -q KEY/,
     );
     const { error } = jsonOf(json) as { error: { type: string } };
     assert.deepEqual([json.exitCode, error.type], [3, '/problems/idempotency-key-reused']);
