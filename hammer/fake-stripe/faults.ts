@@ -60,8 +60,15 @@ export interface RateLimit {
   readonly isPerEndpoint?: boolean;
 }
 
+interface PlannedFault {
+  readonly operation: Operation;
+  readonly fault: Fault;
+  /** Only a request with this `payment_intent` parameter gets the fault. */
+  readonly intentId: string | undefined;
+}
+
 export function createFaults(initial: RandomFaults | undefined) {
-  const planned: { readonly operation: Operation; readonly fault: Fault }[] = [];
+  const planned: PlannedFault[] = [];
   let random = initial;
   let state = initial?.seed ?? 0;
   let limit: RateLimit | undefined;
@@ -88,8 +95,8 @@ export function createFaults(initial: RandomFaults | undefined) {
       limit = next;
       buckets.clear();
     },
-    plan(operation: Operation, fault: Fault, times = 1): void {
-      for (let count = 0; count < times; count += 1) planned.push({ operation, fault });
+    plan(operation: Operation, fault: Fault, times = 1, intentId?: string): void {
+      for (let count = 0; count < times; count += 1) planned.push({ operation, fault, intentId });
     },
     setRandom(faults: RandomFaults | undefined): void {
       random = faults;
@@ -100,9 +107,15 @@ export function createFaults(initial: RandomFaults | undefined) {
       random = undefined;
       limit = undefined;
     },
-    take(operation: Operation): { readonly fault: Fault; readonly isRandom: boolean } | undefined {
+    take(
+      operation: Operation,
+      intentId: string | undefined,
+    ): { readonly fault: Fault; readonly isRandom: boolean } | undefined {
       if (exceedsLimit(operation)) return { fault: 'rate-limit', isRandom: false };
-      const index = planned.findIndex((one) => one.operation === operation);
+      const index = planned.findIndex(
+        (one) =>
+          one.operation === operation && (one.intentId === undefined || one.intentId === intentId),
+      );
       if (index >= 0) return { fault: planned.splice(index, 1)[0]!.fault, isRandom: false };
       if (random === undefined || next() >= random.rate) return undefined;
       const { kinds = FAULTS, except } = random;

@@ -149,7 +149,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     const route = routeOf({ account, events: events.all }, method, path, params);
     const key = method === 'POST' ? (headers['idempotency-key'] as string | undefined) : undefined;
     if (key !== undefined && key.length > 255) throw new ApiError(400, 'The key is too long.');
-    const { fault, isRandom } = faults.take(route.operation) ?? {};
+    const { fault, isRandom } = faults.take(route.operation, params['payment_intent']) ?? {};
     requests.push({ operation: route.operation, path, key, params, fault });
     const isChargeRead = params['expand[0]'] === 'data.latest_charge';
     if (denied.includes(route.operation) || (isChargeRead && denied.includes('retrieve-charge'))) {

@@ -315,7 +315,8 @@ describe('an order whose money changes at Stripe', () => {
 
   it('counts a refund that was resolved and made in the Dashboard once, and takes further ones', async () => {
     const id = await place(IN_STOCK);
-    stripe.fail('refund', 'error-before');
+    // The compensation of an earlier test's order may still be in flight.
+    stripe.fail('refund', 'error-before', 1, intentOf(id));
     const { refundId } = (await refund(id, { amount: 2_000 }, AT_ONCE)).json;
     assert.equal((await eventOf(id, 'refund.needs_attention'))['refundId'], refundId);
     await resolve(`${id}/refunds/${String(refundId)}`, 'refund');
