@@ -534,10 +534,8 @@ function confirming(record: KeyedRequest, ttlSeconds: number) {
 function statementsInSources(): readonly { readonly file: string; readonly text: string }[] {
   const root = fileURLToPath(new URL('../../src', import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' });
-  // Its `table` is that of the schema versions.
-  const migrator = 'saga/postgres/migrate.ts';
   return files
-    .filter((file) => file.endsWith('.ts') && file !== migrator)
+    .filter((file) => file.endsWith('.ts'))
     .flatMap((file) =>
       [
         ...readFileSync(join(root, file), 'utf8')

@@ -1,7 +1,6 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
 import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
-import type { Queryable } from '../../util/queryable.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
 /** A request that gets no connection must fail with 503 instead of hanging. */
@@ -80,13 +79,6 @@ export const isDatabaseUnavailable = (error: unknown): boolean =>
 /** Whether a table or column is missing, because the database lacks migrations that this release needs. */
 export const isNotMigrated = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && (error.code === '42P01' || error.code === '42703');
-
-/** Runs a statement only for the error that it may raise. A missing table or column does not count. */
-export async function probe(client: Queryable, statement: string): Promise<void> {
-  await client.query(statement).catch((error: unknown) => {
-    if (!isNotMigrated(error)) throw error;
-  });
-}
 
 /** Whether Postgres rejects writes, because it is a standby or was made read-only. */
 export const isReadOnly = (error: unknown): boolean =>

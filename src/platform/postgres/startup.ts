@@ -5,7 +5,7 @@ import { within } from '../../util/within.js';
 import type { LevelGuard } from './level-guard.js';
 import { FIRST_TABLES, schemaVersions } from './migrate.js';
 import type { DatabaseName } from './migrate.js';
-import { isReadOnly, probe } from './pool.js';
+import { isNotMigrated, isReadOnly } from './pool.js';
 import { levelOf, refusalAt } from './upgrade-level.js';
 
 /** An orchestrator's probe times out after a few seconds. */
@@ -41,7 +41,11 @@ export async function checkDatabase(pool: pg.Pool, database: DatabaseName): Prom
 
 async function obstacleOf(pool: pg.Pool, database: DatabaseName): Promise<string | undefined> {
   // "for update" fails on a read-only database, and the pool then drops the connection.
-  await probe(pool, `select from ${FIRST_TABLES[database]} limit 0 for update`);
+  await pool
+    .query(`select from ${FIRST_TABLES[database]} limit 0 for update`)
+    .catch((error: unknown) => {
+      if (!isNotMigrated(error)) throw error;
+    });
   const { has, newest } = await schemaVersions(database, pool);
   if (has < newest) return `schema at version ${has} of ${newest}; run order-saga migrate`;
   return database === 'orders' ? refusalAt(await levelOf(pool)) : undefined;

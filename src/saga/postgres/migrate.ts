@@ -68,10 +68,10 @@ async function hasTable(db: Queryable, table: string): Promise<boolean> {
 }
 
 /** Creates the table of versions as Postgrator would, if it did not take another schema's for it. */
-async function prepareVersions(client: pg.ClientBase, { table }: Migrations): Promise<void> {
-  if (await hasTable(client, table)) return;
-  await client.query(`create table ${table} (version bigint primary key, name text, md5 text, run_at timestamptz);
-    insert into ${table} (version) values (0)`);
+async function prepareVersions(client: pg.ClientBase, versions: string): Promise<void> {
+  if (await hasTable(client, versions)) return;
+  await client.query(`create table ${versions} (version bigint primary key, name text, md5 text, run_at timestamptz);
+    insert into ${versions} (version) values (0)`);
 }
 
 /**
@@ -90,7 +90,7 @@ export async function applyMigrations(
   for (;;) {
     await client.query(BEGIN);
     const migrations = await locate();
-    await prepareVersions(client, migrations);
+    await prepareVersions(client, migrations.table);
     const migrator = migratorOf(client, migrations);
     const has = await migrator.getDatabaseVersion();
     const later = (await migrator.getMigrations())
