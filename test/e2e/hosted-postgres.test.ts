@@ -26,8 +26,8 @@ describe('a stack in a shop’s hosted database, with its own tables, DateStyle 
     await database.pool.query(`
       drop schema public cascade; create schema public; create schema saga; create schema payment;
       create table orders (id integer primary key);
-      create publication everything for all tables;
-      alter database ${new URL(database.url).pathname.slice(1)} set DateStyle = 'SQL, DMY'`);
+      create publication everything for all tables`);
+    await database.setDateStyle('SQL, DMY');
     proxy = await startTlsProxy(database.url);
     const url = `${proxy.url}?sslrootcert=system`;
     stack = await startStack({

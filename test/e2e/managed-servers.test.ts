@@ -28,9 +28,7 @@ describe('a stack with one database behind PgBouncer and with encrypted payloads
   before(async () => {
     database = await createDatabase('orders');
     await database.pool.query('drop schema public cascade; create schema public');
-    await database.pool.query(
-      `alter database ${new URL(database.url).pathname.slice(1)} set DateStyle = 'SQL, DMY'`,
-    );
+    await database.setDateStyle('SQL, DMY');
     pgBouncer = await startPgBouncer(database.url);
     stack = await startStack({
       DATABASE_URL: pgBouncer.url,

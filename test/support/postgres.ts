@@ -26,6 +26,8 @@ export interface TestDatabase {
   readonly pool: pg.Pool;
   /** Affects only sessions that begin later. */
   readonly makeReadOnly: (isReadOnly: boolean) => Promise<void>;
+  /** Affects only sessions that begin later. */
+  readonly setDateStyle: (style: string) => Promise<void>;
   readonly drop: () => Promise<void>;
 }
 
@@ -38,11 +40,13 @@ export async function createDatabase(name: DatabaseName): Promise<TestDatabase> 
   const pool = openPool(url);
   const makeReadOnly = (isReadOnly: boolean): Promise<void> =>
     admin(server, `alter database ${database} set default_transaction_read_only = ${isReadOnly}`);
+  const setDateStyle = (style: string): Promise<void> =>
+    admin(server, `alter database ${database} set DateStyle = '${style}'`);
   const drop = async (): Promise<void> => {
     await pool.end();
     await admin(server, `drop database ${database} with (force)`);
   };
-  return { url, pool, makeReadOnly, drop };
+  return { url, pool, makeReadOnly, setDateStyle, drop };
 }
 
 /**

@@ -144,10 +144,7 @@ describe('the edit loop, in a copy of the checkout,', function () {
       const timer = 'await new Promise((resolve) => setTimeout(resolve, 1));';
       await save({ ...WORKFLOW, at: "await saga.step('payment'" }, timer, RESTARTED);
       // Only a workflow task replays the order, and its first poll may have come before the restart.
-      await fetch(`http://127.0.0.1:${env['PORT']!}/orders/${orderId}/wake`, {
-        method: 'POST',
-        headers: { authorization: 'Bearer demo-token' },
-      });
+      await api.send(`/orders/${orderId}/wake`, { body: {} });
       await terminal.prints('Nondeterminism');
 
       await openTerminal(`node bin/order-saga.js cancel ${orderId}`, folder, env).exitCode;

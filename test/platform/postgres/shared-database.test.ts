@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import pg from 'pg';
 import { DATABASES, migrate, schemaVersions } from '../../../src/platform/postgres/migrate.js';
 import { checkDatabase } from '../../../src/platform/postgres/startup.js';
@@ -6,6 +8,7 @@ import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-le
 import { searchPathParameter } from '../../../src/platform/postgres/url.js';
 import { migrate as migrateLibrary, toSagaRow } from '../../../src/saga/postgres/index.js';
 import { defaultTable } from '../../../src/saga/postgres/table.js';
+import { ROOT } from '../../support/build.js';
 import { createDatabase, openPool } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
@@ -110,18 +113,17 @@ describe('a shop’s own database', () => {
 
   it('may have added the missing key itself', async () => {
     await migrate('orders', database.url);
-    await database.pool.query('delete from schema_versions where version = 25');
+    const addKey = await readFile(
+      join(ROOT, 'migrations/orders/0025.do.search-backlog-key.sql'),
+      'utf8',
+    );
 
-    assert.deepEqual(await migrate('orders', database.url), [25]);
+    await assert.doesNotReject(database.pool.query(addKey));
   });
 
   for (const style of ['SQL, DMY', 'German', 'Postgres, MDY']) {
     describe(`with DateStyle = '${style}'`, () => {
-      beforeEach(() =>
-        database.pool.query(
-          `alter database ${new URL(database.url).pathname.slice(1)} set DateStyle = '${style}'`,
-        ),
-      );
+      beforeEach(() => database.setDateStyle(style));
 
       it('gives the app the right dates', async () => {
         const at = new Date('2026-02-03T04:05:06.789Z');
