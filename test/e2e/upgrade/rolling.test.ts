@@ -22,6 +22,7 @@ import { startShop, stepScenariosOf } from './staged-steps.js';
 import type { Shop } from './staged-steps.js';
 import { stageWebhooks } from './staged-webhooks.js';
 import type { StagedWebhooks } from './staged-webhooks.js';
+import type { System } from './system.js';
 
 const MANUAL = { PAYMENT_CAPTURE: 'manual' };
 
@@ -36,7 +37,7 @@ for (const release of RELEASES) {
       release.level < 3 ? '"order-saga outcomes"' : `"order-saga api level ${release.level}"`;
     let old: Rig;
     /** The same servers, seen through the processes of the current build. */
-    let upgraded: Rig;
+    let upgraded: Rig & System;
     let orders: StagedOrders;
     let refunds: StagedRefunds;
     let money: StagedMoney;
@@ -209,6 +210,7 @@ for (const release of RELEASES) {
       assert.match(out + err, new RegExp(`now at level ${NEWEST_LEVEL}`));
       assert.match((await cli('upgrade')).out, /already/);
       assert.match((await cli('doctor')).out, /ok +workflow version/);
+      upgraded = { ...upgraded, showsPaymentUnread: release.level < 3 };
     }
   });
 }

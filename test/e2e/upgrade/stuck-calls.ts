@@ -71,7 +71,7 @@ export async function assertSettles(
   await until(async () => (await readCall(system, call)).state === settled);
   const { audit } = await readCall(system, call);
   const last = { action, who: 'ada', operator: 'ops', why: LAST_WHY, at: audit.at(-1)?.at };
-  // A resolve has this from 0.5.0 and level 4, if the settings are so old that they lack the capability `changes`.
-  const unread = action === 'resolve' && audit.at(-1)?.paymentUnread && { paymentUnread: true };
+  const resolvesMoney = action === 'resolve' && call.step !== 'restock';
+  const unread = resolvesMoney && system.showsPaymentUnread && { paymentUnread: true };
   assert.deepEqual(audit, [...earlier, { ...last, ...unread }]);
 }

@@ -5,7 +5,10 @@ import type { RunningStack, ServiceProbe } from '../../support/stack.js';
 export type System = Pick<
   RunningStack,
   'post' | 'get' | 'send' | 'payment' | 'inventory' | 'temporal'
->;
+> & {
+  /** True for the current build from level 4, if the settings lack the capability `changes`. */
+  readonly showsPaymentUnread?: boolean;
+};
 
 export const serviceOf = (system: System, { operation }: ServiceFault): ServiceProbe =>
   operation === 'reserve' || operation === 'release' ? system.inventory : system.payment;
