@@ -17,19 +17,26 @@ const SOLD_OUT_STEPS = `jsonb_build_array(
 
 const ITEMS = `'[{"sku":"DEFAULT","quantity":1}]'`;
 
+/** Keeps each statement well within the pool's timeout. */
+const BATCH_SIZE = 5_000;
+
 /** Inserts finished orders of 1000 minor units with their entries in both demo ledgers. No workflow runs. */
 export async function insertOrders(
   pools: Readonly<Record<'orders' | 'payment' | 'inventory', pg.Pool>>,
   { count, from, gapMs = 100, tenant = 'demo', currency = 'EUR', soldOutEvery = 0 }: BulkOrders,
 ): Promise<void> {
-  const insert = (pool: pg.Pool, sql: string): Promise<unknown> =>
-    pool.query(
-      `with bulk as (
-        select 'ORD-' || md5($2::text || $4::text || n) as id, $2::timestamptz + (n - 1) * $3::int * interval '1 ms' as at,
-          $4 as tenant, $5::text as currency, coalesce(n % nullif($6::int, 0) = 0, false) as is_sold_out
-        from generate_series(1, $1::int) as n) ${sql}`,
-      [count, from, gapMs, tenant, currency, soldOutEvery],
-    );
+  const insert = async (pool: pg.Pool, sql: string): Promise<void> => {
+    for (let first = 1; first <= count; first += BATCH_SIZE) {
+      const last = Math.min(first + BATCH_SIZE - 1, count);
+      await pool.query(
+        `with bulk as (
+          select 'ORD-' || md5($2::text || $4::text || n) as id, $2::timestamptz + (n - 1) * $3::int * interval '1 ms' as at,
+            $4 as tenant, $5::text as currency, coalesce(n % nullif($6::int, 0) = 0, false) as is_sold_out
+          from generate_series($1::int, $7::int) as n) ${sql}`,
+        [first, from, gapMs, tenant, currency, soldOutEvery, last],
+      );
+    }
+  };
   await insert(
     pools.orders,
     `insert into orders (order_id, tenant, workflow_id, user_id, amount_minor, currency, items, payment_method,
