@@ -12,7 +12,7 @@ import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { apiClient, bytesOf, isUp } from '../../support/wire.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { scenariosOf, settingsOf } from './scenarios.js';
+import { lacksChanges, scenariosOf, settingsOf } from './scenarios.js';
 import { assertBacklogEnds, BACKLOG_UNITS, stageBacklog } from './staged-backlog.js';
 import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
 import type { StagedMoney } from './staged-money.js';
@@ -24,10 +24,11 @@ import { startShop, stepScenariosOf } from './staged-steps.js';
 import type { Shop } from './staged-steps.js';
 import { stageWebhooks } from './staged-webhooks.js';
 import type { StagedWebhooks } from './staged-webhooks.js';
+import type { System } from './system.js';
 
 for (const release of RELEASES) {
   describe(`the current build, on a data folder of ${release.commit},`, () => {
-    let stack: RunningStack;
+    let stack: RunningStack & System;
     let orders: StagedOrders;
     let refunds: StagedRefunds;
     let money: StagedMoney;
@@ -59,6 +60,7 @@ for (const release of RELEASES) {
 
       if (release.level >= 4) backlog = await upgradeWithBacklog(stack, root);
       else await stack.upgrade();
+      stack = { ...stack, showsPaymentUnread: lacksChanges(release) };
     });
     after(async () => {
       webhooks?.close();

@@ -11,7 +11,7 @@ import { unreplayable } from '../../support/replay.js';
 import { apiClient, probe } from '../../support/wire.js';
 import { assertOneOrderPerKey, assertOperatorActions } from './mixed-builds.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { scenariosOf, settingsOf } from './scenarios.js';
+import { lacksChanges, scenariosOf, settingsOf } from './scenarios.js';
 import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
 import type { StagedMoney } from './staged-money.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
@@ -210,7 +210,7 @@ for (const release of RELEASES) {
       assert.match(out + err, new RegExp(`now at level ${NEWEST_LEVEL}`));
       assert.match((await cli('upgrade')).out, /already/);
       assert.match((await cli('doctor')).out, /ok +workflow version/);
-      upgraded = { ...upgraded, showsPaymentUnread: release.level < 3 };
+      upgraded = { ...upgraded, showsPaymentUnread: lacksChanges(release) };
     }
   });
 }

@@ -51,6 +51,9 @@ export const settingsOf = ({ level }: Release): Record<string, string> => ({
   ...(level >= 3 && { PAYMENT_EXTRA_CAPABILITIES: 'changes', INVENTORY_CAPABILITIES: 'returns' }),
 });
 
+export const lacksChanges = (release: Release): boolean =>
+  !settingsOf(release)['PAYMENT_EXTRA_CAPABILITIES']?.includes('changes');
+
 const CONFIRMED = { httpStatus: 201, reason: null, ledgers: ['charge', 'reserve'] };
 const REFUNDED = { httpStatus: 422, reason: 'out-of-stock', ledgers: ['charge', 'refund'] };
 const CANCELLED = {
