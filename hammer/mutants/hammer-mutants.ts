@@ -136,8 +136,10 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     edits: [
       {
         file: 'src/saga/workflow/saga.ts',
-        find: 'CancellationScope.nonCancellable(',
-        replace: 'CancellationScope.cancellable(',
+        find: 'CancellationScope.nonCancellable(() => compensateInTurn(affected.toReversed()))',
+        // The timer of a head start throws too. If that ended the workflow, a repair would hide the bug.
+        replace:
+          'CancellationScope.cancellable(() => compensateInTurn(affected.toReversed())).catch(() => undefined)',
       },
       {
         file: 'src/saga/workflow/persistent-calls.ts',
