@@ -12,6 +12,7 @@ import { buildAdapterApp } from '../../../src/services/payment/adapter/app.js';
 import type { TotalsPage } from '../../../src/services/payment/payments.js';
 import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
 import { createDatabase } from '../../support/postgres.js';
+import { until } from '../../support/until.js';
 
 export const TOKEN = 'payment-token';
 
@@ -102,10 +103,12 @@ export async function startOnFakeStripe() {
 
 /** Repeats a call as a worker does, while its outcome is unknown. */
 export async function definite(call: () => Promise<Response>): Promise<Response> {
-  for (let attempts = 1; ; attempts += 1) {
-    const response = await call();
-    if ((response.status < 500 && response.status !== 429) || attempts === 30) return response;
-  }
+  let response: Response | undefined;
+  await until(async () => {
+    response = await call();
+    return response.status < 500 && response.status !== 429;
+  });
+  return response!;
 }
 
 export const alertCount = async (reason: string): Promise<number> =>
