@@ -20,6 +20,7 @@ export const ALL_RELEASES: readonly Release[] = [
   { commit: 'e5bd038', level: 3 },
   { commit: '75c3d551', level: 4 },
   { commit: 'a194c112', level: 5 },
+  { commit: '6c75c5b1', level: 5 },
 ];
 
 /** The releases that this run upgrades from. CI's tier sets `TEST_RELEASES=newest` unless the variable is set. */
