@@ -113,6 +113,19 @@ jobs:
           chmod o+x "$HOME"
           sudo --preserve-env env "PATH=$PATH" npm run ${{ matrix.script }}
 
+  audit:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+      - run: npm audit --omit=dev
+
   containers:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
