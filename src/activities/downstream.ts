@@ -33,7 +33,7 @@ export interface Keyed {
   readonly orderId: string;
 }
 
-interface KeyedPost {
+interface KeyedPost extends Pick<PacedCall, 'isCompensation'> {
   readonly path: string;
   /** Sent as `Idempotency-Key`. */
   readonly key: string;
@@ -159,7 +159,7 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
 
 function post(
   service: PacedService,
-  { path, label = path, key, body, isCompensation }: KeyedPost & PacedCall,
+  { path, label = path, key, body, isCompensation }: KeyedPost,
   attempt: StepAttempt,
 ): Promise<ServiceResponse> {
   const { signal, tenant } = attempt;
@@ -173,7 +173,8 @@ function post(
       });
       return response;
     });
-  return callAtPace(service, attempt, { key, isCompensation, label, send });
+  const customer = body['userId'];
+  return callAtPace(service, attempt, { key, customer, isCompensation, label, send });
 }
 
 const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>

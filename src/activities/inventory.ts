@@ -32,6 +32,8 @@ export function inventoryActivities(inventory: Service) {
           path: `/reservations/${encodeURIComponent(reservationKey)}/returns`,
           key,
           body: { orderId, items },
+          // At a rate limit, a return goes before new orders, as a release does.
+          isCompensation: true,
           isDone: (body) => (body['returnKey'] ?? key) === key,
           needs: 'the "returnKey" of the call',
         });

@@ -20,7 +20,9 @@ interface Streak {
 
 export interface PacedCall {
   readonly key: string;
-  /** A service may serve its compensations, and still return only 429 to its steps. */
+  /** The user ID, if the service gets one. It must reach no log, metric or history. */
+  readonly customer?: unknown;
+  /** Also true for a return. A service may serve these calls, and still return only 429 to its steps. */
   readonly isCompensation?: boolean | undefined;
 }
 

@@ -6,7 +6,7 @@
 import { createRateLimiter } from './rate-limiter.js';
 import type { RateLimiter } from './rate-limiter.js';
 import { createStreaks } from './streaks.js';
-import type { Streaks } from './streaks.js';
+import type { PacedCall, Streaks } from './streaks.js';
 
 /** In the main limiter. A retry counts as a call that cannot queue. */
 const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
@@ -24,6 +24,12 @@ const TUNING = {
 
 /** For this long after a compensation's 429, first calls need a turn too. They would take the allowance from its retry. */
 const YIELD_MS = 2_000;
+
+/**
+ * A limit is shared once the first calls of this many customers have had a 429, and no call was served for `afterMs`. First
+ * calls then need a turn for `yieldMs`, or they alone could keep a service over a limit that also counts rejected calls.
+ */
+const SHARED_LIMIT = { customers: 5, afterMs: 2_000, yieldMs: 20_000 };
 
 export interface PacingOptions {
   /**
@@ -53,7 +59,9 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
   const main = createRateLimiter(turnsPerServed);
   const isolated = createRateLimiter(turnsPerServed);
   const streaks = createStreaks();
+  let unserved: { readonly customers: Set<unknown>; readonly sinceMs: number } | undefined;
   let yieldsUntilMs = -Infinity;
+  const isYielding = (): boolean => performance.now() < yieldsUntilMs;
   const limiterOf = (key: string): RateLimiter =>
     streaks.countOf(key) < isolatedAfter ? main : isolated;
 
@@ -65,16 +73,29 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
       if (limiterOf(key) === isolated) return isolated.takeTurn(-rejections, signal, patienceMs);
       if (place === 'queued') return true;
       if (rejections > 0) return main.takeTurn(PRIORITIES.cannotQueue, signal, patienceMs);
-      const needsTurn = pacesFirstCall || performance.now() < yieldsUntilMs;
+      const needsTurn = pacesFirstCall || isYielding();
       return !needsTurn || main.takeTurn(PRIORITIES[place], signal, patienceMs);
     },
     record(call, result) {
       const limiter = limiterOf(call.key);
-      if (call.isCompensation && result === 'limited' && limiter === main) {
-        yieldsUntilMs = performance.now() + YIELD_MS;
-      }
+      if (result === 'served') unserved = undefined;
+      else if (!call.isCompensation) countCustomer(call);
+      else if (limiter === main) yieldFor(YIELD_MS);
       limiter.record(result);
       streaks.record(call, result);
     },
   };
+
+  function countCustomer({ customer, key }: PacedCall): void {
+    if (streaks.countOf(key) > 0) return;
+    unserved ??= { customers: new Set(), sinceMs: performance.now() };
+    const { customers, sinceMs } = unserved;
+    if (customers.size < SHARED_LIMIT.customers) customers.add(customer ?? key);
+    const hasLasted = isYielding() || performance.now() - sinceMs >= SHARED_LIMIT.afterMs;
+    if (hasLasted && customers.size === SHARED_LIMIT.customers) yieldFor(SHARED_LIMIT.yieldMs);
+  }
+
+  function yieldFor(ms: number): void {
+    yieldsUntilMs = Math.max(yieldsUntilMs, performance.now() + ms);
+  }
 }

@@ -23,6 +23,15 @@ function fixedWindow(calls: number, windowMs: number) {
   };
 }
 
+/** A sliding window of one second, which a rejected call uses up like a served one. */
+function countingRejections(calls: number) {
+  let recent: number[] = [];
+  return () => {
+    recent = [...recent.filter((atMs) => atMs > performance.now() - 1_000), performance.now()];
+    return recent.length <= calls;
+  };
+}
+
 function concurrency(slots: number, callMs: number) {
   let running = 0;
   return async () => {
@@ -64,6 +73,24 @@ for (const isPayment of [true, false]) {
       assert.equal(cancelled(steps), 0);
       assert.ok(inTenWindows.length >= 850, String(inTenWindows.length));
     });
+
+    for (const [limit, perSecond, seconds, deadlineMs] of [
+      [2, 5, 40, 10_000],
+      [5, 8, 180, 60_000],
+    ] as const) {
+      it(`serves a sale at a limit of ${limit} that also counts rejected calls`, async () => {
+        const { steps } = await simulate({
+          isPayment,
+          deadlineMs,
+          service: () => countingRejections(limit),
+          steps: arrivals('order', perSecond * seconds, perSecond),
+        });
+
+        const inSale = steps.filter(({ atMs, elapsedMs }) => atMs + elapsedMs < seconds * 1_000);
+        assert.equal(cancelled(steps), 0);
+        assert.ok(inSale.length >= 0.4 * limit * seconds, String(inSale.length));
+      });
+    }
 
     it('keeps a service busy that takes three calls at a time', async () => {
       const { steps, seconds } = await simulate({
@@ -149,10 +176,24 @@ describe('a check with a limit per customer', () => {
           const mayCall = createLimit();
           return (key) => isHealthy(key) || mayCall();
         },
-        steps: [...arrivals('limited', 80, 4), ...arrivals('healthy', 40, 1, 20_000)],
+        steps: [
+          ...arrivals('limited', 80, 4).map((one) => ({ ...one, customer: 'ada' })),
+          ...arrivals('healthy', 40, 1, 20_000),
+        ],
       });
 
       atMost(slowestHealthyMs(steps), AT_ONCE_MS);
     });
   }
+});
+
+describe('a service that gets no user ID', () => {
+  it('delays no other order for a burst of 40 that always get 429', async () => {
+    const { steps } = await simulate({
+      service: () => isHealthy,
+      steps: [...arrivals('limited', 40, 20), ...arrivals('healthy', 100, 1)],
+    });
+
+    atMost(slowestHealthyMs(steps), AT_ONCE_MS);
+  });
 });

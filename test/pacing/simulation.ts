@@ -30,6 +30,7 @@ export interface Scenario {
 export interface Step {
   readonly key: string;
   readonly atMs: number;
+  readonly customer?: string;
   readonly isCompensation?: boolean;
 }
 
@@ -75,6 +76,7 @@ async function run(scenario: Scenario) {
   type Worker = (typeof workers)[number];
   const queue = createTaskQueue<Worker>();
   const retried = new Set<string>();
+  const customers = new Map(scenario.steps.map(({ key, customer }) => [key, customer]));
   let rejections = 0;
 
   for (let n = 0; n < POLLS; n += 1) for (const worker of workers) void poll(worker);
@@ -150,7 +152,13 @@ async function run(scenario: Scenario) {
     };
     try {
       await asyncLocalStorage.run({ info: { taskQueue, attempt: 1 } } as never, () =>
-        callAtPace(worker, context, { key, label: key, isCompensation, send }),
+        callAtPace(worker, context, {
+          key,
+          customer: customers.get(key),
+          label: key,
+          isCompensation,
+          send,
+        }),
       );
       return undefined;
     } catch (error) {
