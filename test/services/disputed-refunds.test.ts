@@ -47,6 +47,7 @@ describe('the adapter, with a provider that would refund a disputed payment,', (
 
   for (const [before, type, failureCode, after] of [
     ['needs_response', 'refund-needs-operator', 'charge_disputed', 'won'],
+    ['under_review', 'refund-needs-operator', 'charge_disputed', 'hidden'],
     ['lost', 'refund-needs-operator', 'charge_disputed', 'won'],
     ['down', 'provider-unavailable', undefined, 'warning_needs_response'],
   ] as const) {
@@ -63,7 +64,7 @@ describe('the adapter, with a provider that would refund a disputed payment,', (
     });
   }
 
-  it('goes by the stored dispute if it can no longer read disputes', async () => {
+  it('refunds no lost dispute, even if the provider no longer lists it', async () => {
     status = 'lost';
     await compensate();
 

@@ -35,7 +35,9 @@ export async function isDisputed(context: Context, row: CreatedRow): Promise<boo
   // Such a provider is asked only about a known dispute, and decides by itself if that cannot be read.
   if (context.provider.rejectsDisputedRefunds)
     return row.dispute !== null && rulesOutRefunds(await syncDispute(context, row));
-  return rulesOutRefunds((await syncDispute(context, row)) ?? row.dispute);
+  const dispute = await syncDispute(context, row);
+  // An open dispute that the provider no longer lists may have been won, so the provider decides.
+  return dispute === undefined ? row.dispute?.status === 'lost' : rulesOutRefunds(dispute);
 }
 
 /** Reads the clock under the payment's lock, so that a higher version never has older contents. */

@@ -138,7 +138,10 @@ export interface Provider {
   refund(id: string, key: string, refund: NewRefund): Promise<ProviderRefund>;
   /** All refunds of a payment, whoever made them. */
   refunds(id: string): Promise<readonly ProviderRefund[]>;
-  /** A payment's dispute, which is also read before a refund. Undefined if it has none, or if the key may not read disputes. */
+  /**
+   * A payment's dispute, which is also read before a refund. Undefined if it has none, or if the key may not read disputes.
+   * Return a closed dispute too. Otherwise its order keeps the last status, and only `refund` can reject a lost one.
+   */
   dispute?(id: string): Promise<Dispute | undefined>;
   /**
    * The events since a time, in any order. Undefined if the key may not read them. Without this method, nothing polls
