@@ -100,6 +100,7 @@ const KEY_REUSED = new ApiError(400, 'The key was used with other parameters.', 
 export async function startFakeStripe(options: FakeStripeOptions = {}) {
   const { latencyMs = 0, listLatencyMs = 0, minimumAmount = 1, refundFailsAfterMs = 200 } = options;
   const secretKey = newId('sk_test');
+  const secretKeys = [secretKey];
   const faults = createFaults(options.randomFaults);
   const keys = new Map<string, { request: string; at: number; reply?: Reply }>();
   const requests: RequestRecord[] = [];
@@ -143,7 +144,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
       const isSettled = account.settle(path.split('/')[2]!, params['result'] === 'approve');
       return { status: isSettled ? 200 : 409, body: '{}' };
     }
-    if (headers.authorization !== `Bearer ${secretKey}`) {
+    if (!secretKeys.some((one) => headers.authorization === `Bearer ${one}`)) {
       throw new ApiError(401, `Invalid API Key provided: ${headers.authorization?.slice(7) ?? ''}`);
     }
     const route = routeOf({ account, events: events.all }, method, path, params);
@@ -214,6 +215,12 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
   return {
     url,
     secretKey,
+    /** Issues another secret key for the same account. */
+    addKey(): string {
+      const added = newId('sk_test');
+      secretKeys.push(added);
+      return added;
+    },
     /** The records, and what customers, banks and Dashboard users can do. */
     account,
     /** Every authenticated API request, oldest first. */

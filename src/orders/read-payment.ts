@@ -4,8 +4,10 @@ import type { ChargeStatus } from '../platform/downstream/charges.js';
 import type { SagaRef } from '../saga/model/index.js';
 import { keyOf } from '../workflows/order-saga.js';
 
-/** Asks the payment service for an order's charge. @returns undefined if it has none. @throws Error */
+/** Asks the payment service for an order's charge, as `readCharge` does. */
 export const readPayment = (
   payment: Service,
   { tenant, id }: Pick<SagaRef, 'tenant' | 'id'>,
-): Promise<ChargeStatus | undefined> => readCharge({ ...payment, tenant }, keyOf(id, 'payment'));
+  mustExist = false,
+): Promise<ChargeStatus | undefined> =>
+  readCharge({ ...payment, tenant }, keyOf(id, 'payment'), mustExist);

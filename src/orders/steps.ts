@@ -1,5 +1,6 @@
 import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.js';
 import { paymentStepOf } from '../domain/money-facts.js';
+import { compensationOutcomeOf } from '../domain/money-statement.js';
 import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.js';
 import type { StepRecord } from '../saga/model/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
@@ -55,3 +56,14 @@ export const isPaymentPending = (order: Pick<SagaRow, 'status' | 'steps'>): bool
 /** Whether the order is decided, or its payment is made. */
 export const isPastPayment = (order: SagaRow): boolean =>
   order.decision !== null || paymentStepOf({ steps: notedStepsOf(order) })?.state === 'done';
+
+/** Whether the payment service has said that it has the order's payment, even as a pending one. */
+export function isPaymentKnown(order: SagaRow): boolean {
+  const step = paymentStepOf({ steps: notedStepsOf(order) });
+  if (step === undefined) return false;
+  return (
+    step.state === 'done' ||
+    step.waitingSince !== undefined ||
+    compensationOutcomeOf(step) === 'refunded'
+  );
+}

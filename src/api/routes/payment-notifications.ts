@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { Type } from 'typebox';
 import { isOrderId } from '../../domain/order-id.js';
 import { isPastPayment } from '../../orders/steps.js';
-import { isLastingFailure, orderIdOfObject } from '../../platform/downstream/charges.js';
+import { isPermanentFailure, orderIdOfObject } from '../../platform/downstream/charges.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
 import type { HttpApp } from '../../platform/http/app.js';
@@ -79,9 +79,10 @@ async function orderIdOfEvent({ config }: RouteContext, event: Body): Promise<un
   const id = object['payment_intent'] ?? object['id'] ?? fieldsOf(event['related_object'])['id'];
   if (object['object'] === 'payment_intent' || typeof id !== 'string' || !OBJECT_ID.test(id))
     return named;
-  if (named !== undefined && !config.payments.capabilities.includes('changes')) return named;
-  const found = await orderIdOfObject(config.payment, id).catch((error: unknown) => {
-    if (!isLastingFailure(error)) throw deferred(error);
+  const hasChanges = config.payments.capabilities.includes('changes');
+  if (named !== undefined && !hasChanges) return named;
+  const found = await orderIdOfObject(config.payment, id, hasChanges).catch((error: unknown) => {
+    if (!isPermanentFailure(error)) throw deferred(error);
   });
   return found ?? named;
 }

@@ -49,6 +49,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
     refundStore,
     mirror,
     hasChanges,
+    servesCharges: config.payments.capabilities.length > 0,
     logger,
   });
   const feed = {

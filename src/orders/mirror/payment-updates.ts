@@ -4,13 +4,17 @@ import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { NextAction } from '../../domain/payment.js';
 import { followsOwnCall, termsOf } from '../../domain/resolve-terms.js';
 import type { Service } from '../../platform/config.js';
-import { isLastingFailure, ReadFailed } from '../../platform/downstream/charges.js';
+import {
+  isLastingFailure,
+  isPermanentFailure,
+  ReadFailed,
+} from '../../platform/downstream/charges.js';
 import { isSettled } from '../../saga/model/index.js';
 import type { SagaRef } from '../../saga/model/index.js';
 import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
 import { readPayment } from '../read-payment.js';
-import { waitingStepOf } from '../steps.js';
+import { isPaymentKnown, waitingStepOf } from '../steps.js';
 import type { OrderRow } from '../store/order-rows.js';
 import { toOwnRefund } from '../store/refund-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
@@ -26,6 +30,8 @@ export interface PaymentUpdateDependencies {
   readonly mirror: PaymentMirror;
   /** Whether the service has the capability `changes`. Without it, its view is not stored. */
   readonly hasChanges: boolean;
+  /** Whether it has `GET /charges/{chargeKey}`, which each capability requires. */
+  readonly servesCharges: boolean;
   readonly logger: FastifyBaseLogger;
 }
 
@@ -39,7 +45,8 @@ export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 
 /** Tracks a payment between and after the workflow's calls. Its state always comes from the payment service. */
 export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
-  const { payment, orders, refunds, refundStore, mirror, hasChanges, logger } = dependencies;
+  const { payment, orders, refunds, refundStore, mirror, hasChanges, servesCharges, logger } =
+    dependencies;
 
   return {
     /**
@@ -82,7 +89,8 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
         await wakeCompensation(current);
         return (await refreshRefunds(order, failed)) && isWoken;
       } catch (err) {
-        if (isLastingFailure(err)) return isWoken;
+        // The feed would repeat a read for ever. A sender gives up by itself, and its repeat may find the right key.
+        if (isStrict ? isLastingFailure(err) : isPermanentFailure(err)) return isWoken;
         logger.warn({ err, orderId: order.id }, 'could not read a payment after a notification');
         return false;
       }
@@ -115,8 +123,9 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
   /** @returns the refunds that have failed, unless a stored view accounts for them. */
   async function read(order: OrderRow) {
     const before = hasChanges ? await mirror.store.read(order.id) : undefined;
+    const mustExist = servesCharges && isPaymentKnown(order);
     // The read also lets the service raise an alert about money on a cancelled order.
-    const charge = await readPayment(payment, order).catch(async (err: unknown) => {
+    const charge = await readPayment(payment, order, mustExist).catch(async (err: unknown) => {
       const capture = partialCaptureOf(err);
       if (capture !== undefined) await mirror.store.savePartialCapture(order.id, capture);
       if (isLastingFailure(err)) {

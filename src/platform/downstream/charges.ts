@@ -49,23 +49,26 @@ const Changes = Type.Object({
   changes: Type.Array(Type.Object({ orderId: Type.String() })),
 });
 
-const LASTING_CODES: readonly unknown[] = ['payment_unknown', 'payment_unreadable'];
-
 /** The payment service has responded to a read with an error. */
 export class ReadFailed extends Error {
   readonly partialCapture: PartialCapture | undefined;
-  /** Whether the service says that a repeat will not help. */
-  readonly isLasting: boolean;
+  readonly failureCode: unknown;
 
   constructor(path: string, response: ServiceResponse) {
     super(`${path} returned ${summaryOf(response)}`);
     this.partialCapture = partialCaptureIn(response.body);
-    this.isLasting = LASTING_CODES.includes(response.body?.['failureCode']);
+    this.failureCode = response.body?.['failureCode'];
   }
 }
 
+/** Whether the payment itself is the cause, as after a partial capture. */
+export const isPermanentFailure = (error: unknown): boolean =>
+  error instanceof ReadFailed && error.failureCode === 'payment_unreadable';
+
+/** Whether a repeat will not help, at least until someone corrects the provider's key. */
 export const isLastingFailure = (error: unknown): boolean =>
-  error instanceof ReadFailed && error.isLasting;
+  isPermanentFailure(error) ||
+  (error instanceof ReadFailed && error.failureCode === 'payment_unknown');
 
 export interface ChargeStatus {
   readonly isPending: boolean;
@@ -76,12 +79,18 @@ export interface ChargeStatus {
   readonly view: () => PaymentView | undefined;
 }
 
-/** Asks the payment service for the current state of a charge. @returns undefined if it has none. @throws Error */
+/**
+ * Asks the payment service for the current state of a charge.
+ *
+ * @param mustExist whether the service has reported the charge before. A 404 that may be a proxy's then fails the read.
+ * @returns undefined if it has none. @throws Error
+ */
 export async function readCharge(
   payment: Service,
   chargeKey: string,
+  mustExist = false,
 ): Promise<ChargeStatus | undefined> {
-  const body = await get(payment, `/charges/${encodeURIComponent(chargeKey)}`);
+  const body = await get(payment, `/charges/${encodeURIComponent(chargeKey)}`, () => !mustExist);
   if (body === undefined) return undefined;
   const { state = 'pending', nextAction, refunds } = body;
   const failed = [refunds]
@@ -142,18 +151,38 @@ export async function readChanges(
 export const changesOf = (json: unknown): Static<typeof Changes> =>
   parse(Changes, Object(json) as Body, 'the changes');
 
-/** The order that a provider's payment, charge, refund or dispute belongs to, if any. @throws Error */
-export const orderIdOfObject = async (payment: Service, id: string): Promise<unknown> =>
-  (await get(payment, `/provider/objects/${encodeURIComponent(id)}`))?.['orderId'];
+/**
+ * Finds the order that a provider's payment, charge, refund or dispute belongs to, if any.
+ *
+ * @param hasChanges whether the service has a feed, whose read shows that a plain 404 is not a proxy's.
+ * @throws Error
+ */
+export async function orderIdOfObject(
+  payment: Service,
+  id: string,
+  hasChanges: boolean,
+): Promise<unknown> {
+  const isReachable = async (): Promise<boolean> =>
+    !hasChanges || (await get(payment, '/changes')) !== undefined;
+  return (await get(payment, `/provider/objects/${encodeURIComponent(id)}`, isReachable))?.[
+    'orderId'
+  ];
+}
 
 /** Whether it is the bundled service on its demo ledger, which moves no money. @throws Error */
 export const isDemo = async (payment: Service): Promise<boolean> =>
   (await get(payment, '/demo'))?.['demo'] === true;
 
-async function get(payment: Service, path: string): Promise<Body | undefined> {
+/** @param trustsPlain404 whether a 404 without a problem document of the service also means that there is nothing. */
+async function get(
+  payment: Service,
+  path: string,
+  trustsPlain404 = (): boolean | Promise<boolean> => true,
+): Promise<Body | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await callService(payment, { method: 'GET', path }, signal);
-  if (response.status === 404) return undefined;
+  if (response.status === 404 && (response.problem !== undefined || (await trustsPlain404())))
+    return undefined;
   if (response.status !== 200) throw new ReadFailed(path, response);
   return response.body ?? {};
 }

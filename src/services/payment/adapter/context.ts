@@ -6,6 +6,8 @@ import type { Provider } from './provider.js';
 export interface ProviderTraits {
   /** It rejects the refund of a disputed payment by itself. */
   readonly rejectsDisputedRefunds?: boolean;
+  /** Tells its secret key from others, without revealing it. */
+  readonly keyDigest?: string;
 }
 
 /** The adapter's dependencies. */

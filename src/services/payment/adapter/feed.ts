@@ -32,11 +32,13 @@ export function createFeed(
   signal: AbortSignal,
 ): (cursor: string | undefined) => Promise<ChangePage> {
   const { pool, provider, logger } = context;
+  const { keyDigest = '' } = provider;
   let polling: Promise<void> | undefined;
 
   async function pollIfDue(): Promise<void> {
     const events = provider.events?.bind(provider);
     if (events === undefined || !(await takeTurn(pool, 'events'))) return;
+    await pool.query(SWITCH_KEY, [keyDigest]);
     const [poll] = (await pool.query<Poll>(START_POLL)).rows;
     if (!poll?.since) return;
     const query = { since: poll.since, withPayments: poll.hasUnsettled };
@@ -47,10 +49,11 @@ export function createFeed(
       handled.push(...(await handle(page.events, known)));
       await keepTurn(pool, 'events');
     }
-    // After a restore during the poll, the checkpoint must stay behind.
+    // After a restore or a switch of keys during the poll, the checkpoint must stay behind.
     await pool.query(
-      'update provider_status set events_since = $1, handled_events = $2 where events_since is not distinct from $3',
-      [poll.nextSince, handled, poll.checkpoint],
+      `update provider_status set events_since = $1, handled_events = $2
+       where events_since is not distinct from $3 and events_key = $4`,
+      [poll.nextSince, handled, poll.checkpoint, keyDigest],
     );
   }
 
@@ -85,10 +88,23 @@ export function createFeed(
   };
 }
 
+const SINCE = `coalesce(events_since, (select min(created_at) from provider_payments) - interval '${OVERLAP_SECONDS} s')`;
+
+/**
+ * A key that was used before resumes where it stopped. A new one may correct a wrong key, so it begins at the oldest such
+ * point of the 30 days for which Stripe keeps events. The checkpoint has only milliseconds, because a `Date` must equal it.
+ */
+const SWITCH_KEY = `
+  update provider_status set events_key = $1, handled_events = '{}',
+    events_left = events_left || jsonb_build_object(events_key, ${SINCE}),
+    events_since = date_trunc('milliseconds', coalesce((events_left ->> $1)::timestamptz, least(${SINCE}, (
+      select min(value::timestamptz) from jsonb_each_text(events_left) where value::timestamptz > now() - interval '30 days'))))
+  where events_key <> $1`;
+
 /** A new payment that is not pending is no reason to list all paid ones. If it stays open, the overlap covers it. */
 const START_POLL = `
   select events_since as checkpoint, handled_events as handled,
-    coalesce(events_since, (select min(created_at) from provider_payments) - interval '${OVERLAP_SECONDS} s') as since,
+    ${SINCE} as since,
     now() - interval '${OVERLAP_SECONDS} s' as "nextSince",
     exists (select from provider_payments where state in ('open', 'authorized') and payment_id is not null
       and (is_compensated or (was_pending and state = 'open') or created_at < now() - interval '1 min')) as "hasUnsettled"

@@ -34,7 +34,8 @@ export function createStripeProvider(
 ): Required<Provider> & ProviderTraits {
   const stripe = createStripeClient(config);
   const { paymentIntents: intents, refunds } = stripe;
-  const isLive = isLiveKey(config.payments.stripe.secretKey);
+  const { secretKey = '' } = config.payments.stripe;
+  const isLive = isLiveKey(secretKey);
   const fail = (error: unknown): never => {
     throw translate(error, log);
   };
@@ -137,7 +138,7 @@ export function createStripeProvider(
     totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
     diagnose: async () => [...(await diagnose(stripe, isLive, fail)), ...listed.findings()],
   });
-  return { ...provider, rejectsDisputedRefunds: true };
+  return { ...provider, rejectsDisputedRefunds: true, keyDigest: sha256(secretKey) };
 }
 
 function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
@@ -155,9 +156,10 @@ function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
   };
 }
 
+const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+
 const keyed = (key: string): Stripe.RequestOptions => ({
-  idempotencyKey:
-    key.length <= MAX_KEY_LENGTH ? key : createHash('sha256').update(key).digest('hex'),
+  idempotencyKey: key.length <= MAX_KEY_LENGTH ? key : sha256(key),
 });
 
 const isReplay = ({ lastResponse }: Stripe.Response<object>): boolean =>

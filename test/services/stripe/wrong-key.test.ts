@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { ChangePage } from '../../../src/services/payment/payments.js';
+import { createDatabase } from '../../support/postgres.js';
+import type { TestDatabase } from '../../support/postgres.js';
+import { until } from '../../support/until.js';
+import { newOrder, startStripeService } from './service.js';
+import type { StripeService } from './service.js';
+
+describe('the poll of events, after an hour with another account’s key,', () => {
+  let database: TestDatabase;
+  let own: FakeStripe;
+  let other: FakeStripe;
+  let order: string;
+
+  async function withKeyOf<T>(stripe: FakeStripe, act: (service: StripeService) => Promise<T>) {
+    const service = await startStripeService(database.pool, stripe);
+    return act(service).finally(() => service.app.close());
+  }
+  const checkpointMs = async () =>
+    Number(
+      (await database.pool.query<{ at: Date }>('select events_since as at from provider_status'))
+        .rows[0]!.at,
+    );
+
+  /** @returns the orders in the feed, once a poll has moved the checkpoint on. */
+  async function poll(service: StripeService): Promise<string[]> {
+    const beforeMs = await checkpointMs();
+    await database.pool.query("update provider_status set polled_at = '-infinity'");
+    await service.send('/changes');
+    await until(async () => (await checkpointMs()) > beforeMs);
+    const { changes } = (await service.send('/changes')).body as unknown as ChangePage;
+    return changes.map(({ orderId }) => orderId);
+  }
+
+  beforeEach(async () => {
+    database = await createDatabase('payment');
+    [own, other] = await Promise.all([startFakeStripe(), startFakeStripe()]);
+    order = newOrder();
+    await withKeyOf(own, (service) => service.charge(order).then(() => poll(service)));
+    await database.pool.query(
+      "update provider_status set events_since = events_since - interval '1 hour'",
+    );
+    own.advanceClock(-30 * 60_000);
+    own.account.dispute(own.intentOf(order).id);
+    assert.deepEqual(await withKeyOf(other, poll), []);
+  });
+  afterEach(() => Promise.all([own.close(), other.close(), database.drop()]));
+
+  it('finds a dispute once the earlier key is back', async () => {
+    assert.deepEqual(await withKeyOf(own, poll), [order]);
+  });
+
+  it('finds a dispute with a new key of the right account', async () => {
+    assert.deepEqual(await withKeyOf({ ...own, secretKey: own.addKey() }, poll), [order]);
+  });
+
+  it('reads that hour only once while replicas with both keys take turns', async () => {
+    for (const stripe of [own, other, own]) await withKeyOf(stripe, poll);
+
+    const { params } = own.requests.findLast(({ operation }) => operation === 'list-events')!;
+    assert.ok(Number(params['created[gte]']) > own.events.at(-1)!.created);
+  });
+});
