@@ -51,6 +51,7 @@ const SUITES = {
       'services/stripe/stack',
       'launcher/payment-notices',
       'orders/stripe-mirror',
+      'e2e/refund-events',
       'e2e/shop-steps',
       'e2e/hosted-postgres',
       'e2e/upgrade/data-folder',

@@ -24,6 +24,11 @@ export interface PaymentRecord {
   readonly settlements: readonly Settlement[];
 }
 
+export interface ViewRead extends Pick<PaymentRecord, 'view' | 'followsCompensation'> {
+  /** Further entries for `seenAt`, which outdated-view.ts defines. */
+  readonly facts?: readonly string[];
+}
+
 export interface OrderFacts {
   readonly input: Pick<Order, 'amountMinor' | 'capture'>;
   readonly status: SagaStatus;
@@ -49,15 +54,12 @@ export interface OwnRefund {
 const CLOCK_SKEW_MS = 60_000;
 
 /** Adds a read to what is stored. An older view changes nothing, except for what the time of its read proves. */
-export function withView(
-  stored: PaymentRecord | null,
-  read: Pick<PaymentRecord, 'view' | 'followsCompensation'>,
-  now: Date,
-): PaymentRecord {
+export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date): PaymentRecord {
   const view = stored && stored.view.version > read.view.version ? stored.view : read.view;
   const shown = [
     ...(view.amountCharged > 0 ? ['charge'] : []),
     ...view.providerRefunds.flatMap(({ id, status }) => [id, `${id}:${status}`]),
+    ...(read.facts ?? []),
   ];
   return {
     view,

@@ -6,6 +6,7 @@ import { amountDisputed } from './dispute.js';
 import { isEnded, isLive, paymentStepOf, refundUnder, resolveOf, totalOf } from './money-facts.js';
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
+import { isCompensationRejected, withRejection } from './outdated-view.js';
 import type { OrderDispute, ReportedRefund } from './payment-contract.js';
 import { coversOf, totalByOperator } from './resolve-covers.js';
 import type { Cover, Covers } from './resolve-covers.js';
@@ -39,15 +40,7 @@ export function moneyOf(
 ): Money {
   const { amountMinor } = order.input;
   const covers = coversOf(order, refunds, record);
-  const matched = new Map<string, ReportedRefund>();
-  for (const { id, key } of refunds) {
-    const same = covers.refunds.get(id)?.linked ?? refundUnder(key, record?.view);
-    if (same !== undefined) matched.set(id, same);
-  }
-  const taken = new Set(matched.values());
-  const others = (record?.view.providerRefunds ?? []).filter(
-    (one) => !taken.has(one) && !refunds.some(({ key }) => key === one.refundKey),
-  );
+  const { matched, others } = matchRefunds(order, refunds, record, covers);
   const dispute = record?.view.dispute ?? null;
 
   const live = refunds.filter(isLive);
@@ -66,6 +59,15 @@ export function moneyOf(
   const paidAnyway = totalOf(
     refunds.filter((one) => isGivenUp(one) && matched.get(one.id)?.status === 'succeeded'),
   );
+  // The view may yet prove right about a rejected refund, so its amount is not refundable until the next read.
+  const unconfirmed = totalOf(
+    refunds.filter(
+      ({ id, key, state }) =>
+        state === 'refused' &&
+        matched.get(id)?.status === 'failed' &&
+        refundUnder(key, record?.view)?.status === 'succeeded',
+    ),
+  );
   const settled = totalByOperator(covers.settlements);
   const othersPaid = paidAnyway + totalOf(others.filter(({ status }) => status === 'succeeded'));
   const othersPending = totalOf(others.filter(({ status }) => status === 'pending'));
@@ -76,13 +78,11 @@ export function moneyOf(
     const amountPending = ownPending + othersPending;
     const remainder = Math.max(
       0,
-      amountMinor - amountRefunded - amountPending - totalIn('disputed'),
+      amountMinor - amountRefunded - amountPending - totalIn('disputed') - unconfirmed,
     );
     return { ...NOTHING, ...facts, amountRefunded, amountPending, remainder };
   }
-  // An earlier view does not show what the compensation did.
-  if (!record?.followsCompensation && wasRefunded(order))
-    return { ...NOTHING, ...facts, amountRefunded: amountMinor };
+  if (isRefundedSince(order, record)) return { ...NOTHING, ...facts, amountRefunded: amountMinor };
 
   const held = (record?.view.amountCharged ?? 0) - othersPaid - othersPending;
   const due = record?.followsCompensation ? dueOf(order, record, held, facts) : 0;
@@ -94,12 +94,41 @@ export function moneyOf(
     amountPending: ownPending + othersPending,
     amountSettled: settled + byOperator,
     amountKept,
-    remainder: amountKept,
+    remainder: Math.max(0, amountKept - unconfirmed),
     owed,
   };
 }
 
 const NOTHING = { amountPending: 0, amountSettled: 0, amountKept: 0, remainder: 0, owed: 0 };
+
+/** Sorts the view's refunds by whether they are own ones. Each takes the result of its call, if that is newer. */
+function matchRefunds(
+  order: OrderFacts,
+  refunds: readonly OwnRefund[],
+  record: PaymentRecord | null,
+  covers: Covers,
+): Pick<Money, 'matched' | 'others'> {
+  const matched = new Map<string, ReportedRefund>();
+  for (const { id, key, state } of refunds) {
+    const same = covers.refunds.get(id)?.linked ?? refundUnder(key, record?.view);
+    if (same !== undefined)
+      matched.set(id, withRejection(same, state === 'refused', record?.seenAt));
+  }
+  const taken = new Set(matched.values());
+  const others = (record?.view.providerRefunds ?? [])
+    .filter((one) => !taken.has(one) && !refunds.some(({ key }) => key === one.refundKey))
+    .map((one): ReportedRefund => {
+      if (!one.isCompensation) return one;
+      if (one.status === 'pending' && isRefundedSince(order, record))
+        return { ...one, status: 'succeeded', pendingReason: null };
+      return withRejection(one, isCompensationRejected(order), record?.seenAt);
+    });
+  return { matched, others };
+}
+
+/** Whether the compensation has refunded the payment since the view was read. */
+const isRefundedSince = (order: OrderFacts, record: PaymentRecord | null): boolean =>
+  !record?.followsCompensation && wasRefunded(order);
 
 /** Where the money of an own refund is, unless that has failed. */
 type Share = 'paid' | 'pending' | 'by operator' | 'disputed';

@@ -14,6 +14,7 @@ import type { OrderRow } from './store/order-rows.js';
 import { moneyStepOf, openWarningOf, refundKeyOf, refundStatusOf } from './store/refund-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 
+/** Shows a refund with the status of its own saga, from which a trigger also picks the type of its event. */
 export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument {
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
   const { reason = null, operator = null, who = null } = row.request;
@@ -30,8 +31,7 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
     orderId,
     amount: amountMinor,
     currency,
-    status:
-      state === 'refused' && reported?.status === 'succeeded' ? 'succeeded' : refundStatusOf(row),
+    status: refundStatusOf(row),
     origin: 'api',
     ...providerFieldsOf(isPaid ? undefined : reported, currency, isInOperatorsHands),
     ...(duplicate && { warning: `${whyNotSent(row, duplicate.refundIds)} ${DUPLICATE_ADVICE}` }),
@@ -92,8 +92,11 @@ export function refundDocuments(
   const own = rows.map((row) => {
     const isDisputed = covers.refunds.get(row.id)?.dispute === 'stands';
     const warning = isDisputed && paymentWarning([], dispute, order.input.currency);
+    const reported = matched.get(row.id);
+    const isPaidAnyway = moneyStepOf(row)?.state === 'refused' && reported?.status === 'succeeded';
     return {
-      ...documentOfRefund(ui, { ...row, reported: matched.get(row.id) }),
+      ...documentOfRefund(ui, { ...row, reported }),
+      ...(isPaidAnyway && { status: reported.status }),
       ...(warning && { warning }),
     };
   });

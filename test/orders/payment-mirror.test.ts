@@ -245,6 +245,109 @@ describe('the payment mirror of an order of ¥1,000', () => {
     assert.equal((await events('refund.succeeded'))[0]?.data['pendingReason'], null);
   });
 
+  describe('with a rejected refund that a view shows as paid', () => {
+    let id: string;
+    let paid: ReportedRefund;
+
+    const reject = (status = 'cancelled') =>
+      update(
+        'order_refunds',
+        `status = $1, decision = 'undo', steps = $2`,
+        status,
+        JSON.stringify(refundIn('refused').steps),
+      );
+    async function shown() {
+      const { refunds, amountRefunded, remainder } = await read(id);
+      return [refunds[0]?.status, amountRefunded, remainder];
+    }
+    async function sent() {
+      const all = await events('refund.failed', 'refund.succeeded');
+      for (const { type, data } of all) assert.equal(type, `refund.${String(data['status'])}`);
+      return all.map(({ data }) => data['status']);
+    }
+
+    beforeEach(async () => {
+      id = await order();
+      const refundId = await refund(id, refundIn('running', 'processing'));
+      paid = reported(300, { refundKey: `${refundId}:refund` });
+    });
+
+    it('follows the newer rejection, and frees the amount once a read agrees', async () => {
+      await show(id, [paid]);
+      await reject();
+      assert.deepEqual(await shown(), ['failed', 0, 700]);
+
+      await show(id, [{ ...paid, ...FAILED }]);
+
+      assert.deepEqual([await shown(), await sent()], [['failed', 0, 1_000], ['failed']]);
+    });
+
+    it('follows a rejection that came during the read', async () => {
+      const before = await stateOf(id);
+      await reject();
+
+      await mirror.add(before, viewOf({ providerRefunds: [paid] }));
+
+      assert.deepEqual([await shown(), await sent()], [['failed', 0, 700], ['failed']]);
+    });
+
+    for (const [when, prepare] of Object.entries({
+      'only after the rejection': () => Promise.resolve(),
+      'before and after the rejection': () => show(id, [paid]),
+      'between the rejection and the end': () => reject('processing').then(() => show(id, [paid])),
+    })) {
+      it(`counts and reports one that is paid in a read ${when}`, async () => {
+        await prepare();
+        await reject();
+
+        await show(id, [paid]);
+        await show(id, [paid]);
+
+        assert.deepEqual(await shown(), ['succeeded', 300, 700]);
+        await show(id, [{ ...paid, ...FAILED }]);
+        assert.deepEqual(await sent(), ['failed', 'succeeded', 'failed']);
+      });
+    }
+  });
+
+  describe('with a view from before its compensation’s result', () => {
+    const stuck = (error: string) => ({
+      compensationState: 'stuck',
+      compensationLastError: `/refunds returned ${error}`,
+    });
+
+    for (const [what, status, result, expected] of [
+      ['a success over a pending refund', 'pending', REFUNDED, [1_000, []]],
+      [
+        'a failure over a success',
+        'succeeded',
+        stuck('422 refund-needs-operator'),
+        [0, ['failed']],
+      ],
+      [
+        'a failure over a pending refund',
+        'pending',
+        stuck('422 refund-needs-operator'),
+        [0, ['failed']],
+      ],
+      ['the view over an outage', 'succeeded', stuck('503 provider-unavailable'), [1_000, []]],
+    ] as const) {
+      it(`prefers ${what}`, async () => {
+        const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+        const made = reported(1_000, { isCompensation: true, status });
+        await show(id, [made]);
+
+        await update('orders', 'steps = $1', JSON.stringify(cancelled(result).steps));
+
+        const { amountRefunded, amountPending, refunds } = await read(id);
+        assert.deepEqual([amountRefunded, refunds.map((one) => one.status)], expected);
+        assert.equal(amountPending, undefined);
+        await show(id, [{ ...made, status: 'succeeded' }]);
+        assert.equal((await read(id)).amountRefunded, 1_000);
+      });
+    }
+  });
+
   it('never frees an amount that a resolve without terms has settled', async () => {
     const id = await order();
     const refundKey = `${await refund(id, refundIn('resolved'))}:refund`;

@@ -1,6 +1,8 @@
-import { hasCompensationEnded, withView } from '../../domain/money-facts.js';
+import { withView } from '../../domain/money-facts.js';
 import type { Money } from '../../domain/order-money.js';
+import { readOf } from '../../domain/outdated-view.js';
 import { withPayment } from '../../orders/store/order-rows.js';
+import { toOwnRefund } from '../../orders/store/refund-rows.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { Evidence } from './evidence.js';
 
@@ -22,7 +24,7 @@ export function mirrorContradictions({ order, refunds, charge }: Evidence): read
   const isRunning = order.status === 'processing' || order.status === 'compensating';
   if (charge.view === undefined || isRunning || (isOpen && order.payment === null)) return [];
   const view = { ...charge.view, version: Infinity };
-  const read = { view, followsCompensation: hasCompensationEnded(order) };
+  const read = readOf(view, order, refunds.map(toOwnRefund));
   const shown = withPayment(order, refunds, order.payment).money;
   const current = withPayment(order, refunds, withView(order.payment, read, new Date())).money;
   return Object.entries(FACTS).flatMap(([name, of]) =>

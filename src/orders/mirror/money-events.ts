@@ -4,7 +4,7 @@ import { moneyOf } from '../../domain/order-money.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
 import { documentOfRow } from '../documents.js';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
-import { documentOfReported } from '../refund-documents.js';
+import { documentOfReported, refundDocuments } from '../refund-documents.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { Announced, NewEvent } from '../store/payments.js';
 import { toOwnRefund } from '../store/refund-rows.js';
@@ -27,7 +27,8 @@ export function moneyEvents(
 ): { readonly events: readonly NewEvent[]; readonly announced: Announced } {
   const announced = { ...before };
   const events: NewEvent[] = [];
-  for (const { subject, state, event } of topicsOf(ui, order, refunds)) {
+  const topics = [...topicsOf(ui, order, refunds), ...correctionsOf(ui, order, refunds, before)];
+  for (const { subject, state, event } of topics) {
     const states = before[subject] ?? [];
     if (states.at(-1) === state) continue;
     announced[subject] = [...states, state];
@@ -80,6 +81,25 @@ function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]
   return [...topics, { subject: 'money-kept', state: String(failures.length), event }];
 }
 
+/** Follows a refund that the provider has paid despite its rejection. A shop that got only `refund.failed` might pay again. */
+function correctionsOf(
+  ui: TemporalUi,
+  order: OrderRow,
+  refunds: readonly RefundRow[],
+  before: Announced,
+): Topic[] {
+  const isRejected = ({ refundId }: RefundDocument): boolean =>
+    refunds.some(({ id, status }) => id === refundId && status === 'cancelled') &&
+    !order.settledRefunds.some((one) => one.refundId === refundId);
+  return refundDocuments(ui, order, refunds)
+    .filter(isRejected)
+    .flatMap((data) => {
+      const subject = `${data.refundId}:rejected`;
+      if (data.status !== 'succeeded' && !(subject in before)) return [];
+      return { subject, state: data.status, event: { type: `refund.${data.status}`, data } };
+    });
+}
+
 /** Leaves out a refund that a resolve would join to an open one. Otherwise two events would report the same money. */
 function separateRefunds(
   order: OrderRow,
@@ -90,5 +110,7 @@ function separateRefunds(
     .map((one) =>
       one.status === 'pending' && !isEnded(one) ? { ...one, state: 'resolved' } : one,
     );
-  return moneyOf(order, asIfResolved, order.payment).others;
+  const { others } = moneyOf(order, asIfResolved, order.payment);
+  // An event cannot be taken back, so a status that only a call suggests waits for the next read.
+  return others.filter((one) => order.payment?.view.providerRefunds.includes(one));
 }

@@ -1,10 +1,11 @@
 /** Stores the payment service's view with an order, together with everything that follows from it. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { hasCompensationEnded, withView } from '../../domain/money-facts.js';
+import { withView } from '../../domain/money-facts.js';
 import type { PaymentRecord, Settlement } from '../../domain/money-facts.js';
 import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
 import type { CancelCause } from '../../domain/money-gone.js';
+import { readOf } from '../../domain/outdated-view.js';
 import type { PaymentView } from '../../domain/payment-contract.js';
 import { whyOwedAgain } from '../../domain/resolve-covers.js';
 import type { Intervention, Limits } from '../../saga/model/index.js';
@@ -46,7 +47,7 @@ export function createPaymentMirror(
       const { tenant, id: orderId, status, payment } = before.order;
       await store.markReadable(orderId);
       if (status === 'confirmed' && payment === null && isUntouched(view)) return before.order;
-      const read = { view, followsCompensation: hasCompensationEnded(before.order) };
+      const read = readOf(view, before.order, before.refunds);
       const failedLater: RefundRow[] = [];
       const { order, events } = await inTransaction(pool, async (tx) => {
         const refunds = await refundStore.lockOfOrder(tx, tenant, orderId);

@@ -124,10 +124,12 @@ export function toOrderRow(row: Columns): OrderRow {
     waitMs: (row['wait_ms'] ?? undefined) as number | undefined,
     redactedAt: (row['redacted_at'] ?? undefined) as Date | undefined,
   };
-  const refunds = ((row['refunds'] ?? []) as Columns[]).map(toRefundRow);
   const payment = row['payment'] as Columns | null | undefined;
-  return withPayment(order, refunds, payment ? PAYMENT.fromRow(payment) : null);
+  return withPayment(order, refundsIn(row), payment ? PAYMENT.fromRow(payment) : null);
 }
+
+export const refundsIn = (row: Columns): readonly RefundRow[] =>
+  ((row['refunds'] ?? []) as Columns[]).map(toRefundRow);
 
 /** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(

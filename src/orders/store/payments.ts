@@ -1,19 +1,21 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
-import type { PaymentRecord } from '../../domain/money-facts.js';
+import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
 import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { Limits } from '../../saga/model/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
+import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
+import { toOwnRefund } from './refund-rows.js';
 
 /** By subject, the states that events have reported, oldest first. */
 export type Announced = Readonly<Record<string, readonly string[]>>;
 
 export interface MirrorState {
   readonly order: OrderRow;
+  readonly refunds: readonly OwnRefund[];
   readonly announced: Announced;
   /** Changes whenever the order or one of its refunds does. Null if all have ended. */
   readonly openState: string | null;
@@ -49,6 +51,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       if (row === undefined) return undefined;
       return {
         order: toOrderRow(row),
+        refunds: refundsIn(row).map(toOwnRefund),
         announced: (row['payment'] as { announced: Announced } | null)?.announced ?? {},
         openState: row['open_state'] as string | null,
         now: row['now'] as Date,

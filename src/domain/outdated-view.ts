@@ -1,0 +1,50 @@
+/**
+ * Decides between a refund's call and a stored view that disagree. A rejected refund that the view shows as paid has either
+ * failed since the read, or was paid despite its rejection. Only a read that began after the rejection tells which.
+ * No clock can order the two, so each read notes in `seenAt` on which side of the rejection it began.
+ */
+import { hasCompensationEnded, isEnded, isLive, paymentStepOf } from './money-facts.js';
+import type { OrderFacts, OwnRefund, ViewRead, PaymentRecord } from './money-facts.js';
+import type { PaymentView, ReportedRefund } from './payment-contract.js';
+
+type Seen = PaymentRecord['seenAt'];
+
+const factOf = ({ id }: ReportedRefund, followsRejection: boolean): string =>
+  `${id}:${followsRejection ? 'after' : 'before'}-rejection`;
+
+/** Describes a read for `withView`. @param order and `refunds` as they were before the read began. */
+export function readOf(
+  view: PaymentView,
+  order: OrderFacts,
+  refunds: readonly OwnRefund[],
+): ViewRead {
+  const followsCompensation = hasCompensationEnded(order);
+  const facts = view.providerRefunds.filter(isLive).flatMap((reported) => {
+    if (reported.isCompensation) return followsCompensation ? [] : factOf(reported, isStuck(order));
+    const own = refunds.find(({ key }) => key === reported.refundKey);
+    if (reported.refundKey === null || (own && isEnded(own))) return [];
+    return factOf(reported, own?.state === 'refused');
+  });
+  return { view, followsCompensation, facts };
+}
+
+/** Returns a provider's refund as failed if its call was rejected after the view was read. */
+export function withRejection(
+  reported: ReportedRefund,
+  isRejected: boolean,
+  seenAt: Seen = {},
+): ReportedRefund {
+  const hasFailedSince = isRejected && predatesRejection(reported, seenAt);
+  return hasFailedSince ? { ...reported, status: 'failed', pendingReason: null } : reported;
+}
+
+/** An outage also makes a compensation stuck, but says nothing about the money. Only the step's error tells them apart. */
+export const isCompensationRejected = (order: OrderFacts): boolean =>
+  isStuck(order) &&
+  paymentStepOf(order)?.compensationLastError?.includes('refund-needs-operator') === true;
+
+const isStuck = (order: OrderFacts): boolean => paymentStepOf(order)?.compensationState === 'stuck';
+
+/** A record of 0.5.0 or older has neither fact, and its view counts. */
+const predatesRejection = (reported: ReportedRefund, seenAt: Seen): boolean =>
+  isLive(reported) && factOf(reported, false) in seenAt && !(factOf(reported, true) in seenAt);
