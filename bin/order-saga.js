@@ -1,15 +1,13 @@
 #!/usr/bin/env -S node --
 // Without the "--", Node itself would act on an --env-file among the arguments.
 import './check-node.js';
-import { existsSync } from 'node:fs';
-import './build-once.js';
+import './check-build.js';
+import { isBuilt } from './checkout.js';
 
-const main = new URL('../dist/cli/main.js', import.meta.url);
-
-if (!existsSync(main)) {
+if (!isBuilt()) {
   process.stderr.write(
-    'Order Saga is not built. In a checkout, run "npm ci". From a git URL, install it without --ignore-scripts.\n',
+    'Order Saga is not built. In a checkout, run "npm ci --include=dev". From a git URL, install it without --ignore-scripts.\n',
   );
   process.exit(2);
 }
-await import(main.href);
+await import('../dist/cli/main.js');

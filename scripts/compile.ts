@@ -1,7 +1,8 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { sourceFiles } from '../bin/checkout.js';
 import { writeIfChanged } from './write-if-changed.js';
 
 const source = fileURLToPath(new URL('../src', import.meta.url));
@@ -18,9 +19,8 @@ const SERVERS = [
 
 /** Turns each source file into one file of `dist`. It checks no types: `npm run typecheck` does. */
 export async function compile(): Promise<void> {
-  const files = await readdir(source, { recursive: true });
   const { outputFiles } = await build({
-    entryPoints: files
+    entryPoints: sourceFiles()
       .filter((file) => file.endsWith('.ts') && !file.startsWith(`console${sep}`))
       .map((file) => join(source, file)),
     outbase: source,

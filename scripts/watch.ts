@@ -3,13 +3,11 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { watch } from 'chokidar';
+import { isScratchFile } from '../bin/checkout.js';
 import { reasonOf } from '../src/util/reason-of.js';
 
 /** An editor or git writes several files within this time. */
 const SETTLE_MS = 100;
-
-/** Editors' swap, lock and backup files. */
-const SCRATCH_FILE = /(?:[\\/][.#][^\\/]*|~)$/;
 
 /**
  * Calls `act` now, and again after each edit. Calls never overlap, and an edit during one leads to another.
@@ -24,9 +22,12 @@ export async function runOnEdits(
   let edited = new AbortController();
   const paths = folders.map((folder) => fileURLToPath(new URL(`../${folder}`, import.meta.url)));
   // Node's own recursive watch on Linux loses a file that an editor replaces.
-  const watcher = watch(paths, { ignoreInitial: true, ignored: SCRATCH_FILE });
+  const watcher = watch(paths, { ignoreInitial: true, ignored: isScratchFile });
   watcher.on('all', () => edited.abort());
   await once(watcher, 'ready');
+  watcher.on('error', (error) => {
+    process.stderr.write(`Some edits may go unnoticed: ${reasonOf(error)}\n`);
+  });
   for (;;) {
     await act(edited.signal);
     if (!edited.signal.aborted) await once(edited.signal, 'abort');

@@ -1,4 +1,5 @@
-import { fstatSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
+import { outputStats } from '../platform/standard-output.js';
 import { processEnvironment } from '../platform/config.js';
 import type { Environment } from '../platform/config.js';
 import { EXIT } from './exit-codes.js';
@@ -42,7 +43,7 @@ function guardedStreams(): Streams {
   };
   stdout.on('error', fail);
   stderr.on('error', () => undefined);
-  if (!fstatSync(stdout.fd).isFile()) return { stdout, stderr };
+  if (!outputStats().isFile()) return { stdout, stderr };
   // Node's stream for a file ignores a partial write, as when the disk fills up.
   const write = (text: string): void => {
     try {

@@ -3,6 +3,7 @@
  * because its last flush at the exit blocks on a full pipe, and retries a closed pipe or a full disk forever.
  */
 import { fstatSync, writeSync } from 'node:fs';
+import type { BigIntStats } from 'node:fs';
 import type { DestinationStream } from 'pino';
 
 const STDOUT = 1;
@@ -13,8 +14,11 @@ const MAX_WAITING = 1_000_000;
 /** How long an exit waits for a slow reader to take the last lines. */
 const FLUSH_TIMEOUT_MS = 1_000;
 
+/** Without `bigint`, the stats of a pipe stay in a buffer that Node 20's `realpathSync` reads. It then skips pnpm's links. */
+export const outputStats = (): BigIntStats => fstatSync(STDOUT, { bigint: true });
+
 export function standardOutput(): DestinationStream {
-  const kind = fstatSync(STDOUT);
+  const kind = outputStats();
   return kind.isFIFO() || kind.isSocket() ? toPipe() : toFile();
 }
 

@@ -20,7 +20,7 @@ describe('the check of Node’s version', () => {
 
   for (const [version, script] of [
     ['18.20.5', 'bin/order-saga.js'],
-    ['20.18.3', 'bin/build-once.js'],
+    ['20.18.3', 'bin/check-build.js'],
     ['21.7.3', 'bin/order-saga.js'],
     ['22.11.0', 'dist/postgres/run-migrations.js'],
     ['22.11.0', 'dist/api/server.js'],

@@ -1,4 +1,0 @@
-/** `npm run build`. */
-import { buildProduct } from './build-product.js';
-
-await buildProduct();
