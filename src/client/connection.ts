@@ -43,6 +43,8 @@ export interface Call<T> extends Pick<RawRequest, 'body'> {
   readonly waitSeconds?: number;
   /** @returns undefined unless this is the route's result. A proxy may return anything, with any status. */
   readonly read: (response: ApiResponse) => T | undefined;
+  /** Looks up the body of a 502 that a proxy may have replaced. */
+  readonly findBody?: (options: CallOptions) => Promise<ApiResponse['json'] | undefined>;
 }
 
 export interface Connection {
@@ -127,6 +129,13 @@ export function connect(client: ClientOptions): Connection {
       isUntrusted &&= certificateProblem(cause) !== undefined;
       const isFutile = isUntrusted && retries + 1 >= MAX_CERTIFICATE_FAILURES;
       const isLast = isFutile || retries >= maxRetries || Date.now() + delayMs >= deadline;
+      // A single 502 is more likely an outage, which the next attempt outlasts.
+      if (lastResponse?.status === 502 && problem === undefined && (retries > 0 || isLast)) {
+        const limits = { signal, maxRetries: 0, timeoutMs: Math.max(deadline - Date.now(), 0) };
+        const json = await request.findBody?.(limits).catch(() => undefined);
+        const found = json && read({ ...lastResponse, json });
+        if (found !== undefined) return found;
+      }
       if (!isLast) await pause(delayMs, signal);
       if (!isLast && !signal?.aborted) continue;
       if (signal?.aborted) cause = signal.reason;

@@ -1,5 +1,6 @@
 import type { Connection } from './connection.js';
 import { completeOrder } from './documents.js';
+import { finalProblemOf } from './final-outcome.js';
 import { followOrder, hasEnded } from './follow-order.js';
 import type { WatchOptions } from './follow-order.js';
 import { orderPath } from './paths.js';
@@ -25,10 +26,13 @@ export class Orders {
 
   /** Places an order once per key. A decline, a sold-out item and a service's outage are `cancelled` results. */
   async place(body: Api.PlaceParams, options: Api.WriteOptions): Promise<Api.PlaceResult> {
-    return this.#api.call(
-      { ...keyed(options), path: '/orders', body, read: placeResultOf },
-      options,
-    );
+    const request = { ...keyed(options), path: '/orders', body, read: placeResultOf };
+    const [q, sent] = [options.idempotencyKey, { ...body }];
+    const findBody = async (
+      limits: Api.CallOptions,
+    ): Promise<Api.ApiResponse['json'] | undefined> =>
+      finalProblemOf((await this.page({ q }, limits)).orders, q, sent);
+    return this.#api.call({ ...request, findBody }, options);
   }
 
   /** Refunds a confirmed order once per key. A rejection by the provider is a `failed` result. */
