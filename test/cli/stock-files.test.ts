@@ -58,6 +58,31 @@ describe('order-saga stock, with counts and files,', () => {
     assert.match(ran.err, /not compared with the known SKUs/);
   });
 
+  for (const [what, lines, endLine] of [
+    ['several rows', ['sku|name|available', 'A|"Best Dad mug|5', 'B|Cup|3', 'C|Pipe 12"|7'], 4],
+    ['two rows', ['sku|available|name', 'A|5|"Best Dad mug', 'C|7|Pipe 12"'], 3],
+    [
+      'rows that begin with the name',
+      ['name|sku|available', '"Best Dad mug|A|5', 'Pipe 12"|C|7'],
+      3,
+    ],
+    ['a real cell', ['sku|name|available', 'A|"Mug| large', 'blue"|5'], undefined],
+    ['a real first cell', ['name|sku|available', '"Mug| large', 'blue"|A|5'], undefined],
+  ] as const) {
+    it(`${endLine ? 'warns' : 'does not warn'} of quotes around ${what}`, async () => {
+      for (const separator of ['\t', ';', ',']) {
+        const { exitCode, err } = await load(
+          `${lines.join('\r\n').replaceAll('|', separator)}\r\n`,
+        );
+
+        assert.deepEqual(
+          [exitCode, /line 2.*a quote opens a cell that ends on line (\d)/.exec(err)?.[1]],
+          [0, endLine?.toString()],
+        );
+      }
+    });
+  }
+
   it('does not skip a row whose SKU an unquoted comma has moved', async () => {
     const file = 'Title,Option,Code,available,Barcode\nCup,,CUP,1,\nMug, large,,MUG-1,0,';
 

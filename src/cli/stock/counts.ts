@@ -9,6 +9,7 @@ import { createShiftedCountFinder } from './shifted-counts.js';
 import { createSplitCountFinder } from './split-counts.js';
 import { columnName } from './spreadsheet.js';
 import type { Header, Row, RowReader } from './spreadsheet.js';
+import { swallowedRows } from './swallowed-rows.js';
 
 export interface CountRow extends Count {
   readonly line: number;
@@ -47,6 +48,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   const lines = new Map<string, number>();
   const rows: CountRow[] = [];
   const flaws: Finding[] = [];
+  const swallowed: Finding[] = [];
   let withoutSku = 0;
   let withoutCount = 0;
 
@@ -66,6 +68,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   function add(row: Row): void {
     const { line, cells } = row;
     const sku = cells[skuAt] ?? '';
+    swallowed.push(...swallowedRows(row, header, skuAt, countAt));
     // Joined files repeat the header.
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
     // In a row with too many cells, the SKU or the count may have moved to another cell.
@@ -107,7 +110,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
       throw new Error(`The column ${layout.skuColumn} is empty in every row. Check --sku-column.`);
     return {
       rows,
-      warnings: [...splitCounts.finish(), ...shiftedCounts.finish()],
+      warnings: [...swallowed, ...splitCounts.finish(), ...shiftedCounts.finish()],
       withoutSku: skipsRowsWithoutSku ? withoutSku : undefined,
       withoutCount,
     };
