@@ -79,7 +79,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} orders need an operator: they or their refunds are open past all deadlines.'
+          summary: '{{ $value }} orders need an operator: they or their refunds are open past all deadlines, or their workflow keeps failing.'
           runbook: docs/operations.md#ordersdonotend
 
       - alert: ServiceFails

@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { isScratchFile } from '../bin/checkout.js';
 
 /** Its restores lock whole tables. On a busy machine, that starves the sagas that it waits for. */
 const NEEDS_QUIET = 'e2e/interrupted/stuck-sagas.model';
@@ -59,9 +60,10 @@ const SUITES = {
     ],
     // These have a stack of their own too, and mostly wait.
     ['e2e/waiting-orders'],
+    ['e2e/stopped-workflow'],
     ['e2e/rate-limits'],
     // These may rebuild `dist`, so they must not overlap each other.
-    ['cli/processes', 'cli/streams', 'e2e/packages/app'],
+    ['cli/processes', 'cli/streams', 'repo/checkout', 'e2e/packages/app'],
     // These share the stack of `npm start`.
     [
       'e2e/compatibility/releases',
@@ -207,7 +209,7 @@ export function groupsOf(suite: string): string[][] {
     throw new Error(`"${suite}" is not a suite. Use one of: ${Object.keys(SUITES).join(', ')}.`);
   }
   const all = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith(SUFFIX))
+    .filter((file) => file.endsWith(SUFFIX) && !isScratchFile(file))
     .sort();
   const filesOf = (entry: string): string[] => {
     const files = all.filter((file) => entryOf(file) === entry);

@@ -33,7 +33,7 @@ jobs:
         with:
           node-version: 24
           cache: npm
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
 
   platforms:
@@ -98,7 +98,7 @@ jobs:
           python-version: '3.11'
       - if: matrix.script == 'test:deploy'
         id: tools
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           environment-name: deploy
           create-args: actionlint etcd kubernetes-helm kubernetes-server

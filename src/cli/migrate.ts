@@ -1,7 +1,7 @@
 import { ConfigError } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { migrate as migrateDatabase } from '../platform/postgres/migrate.js';
-import { schemaWarnings } from '../platform/postgres/url.js';
+import { urlWarnings } from '../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import {
   registerCommand,
@@ -21,7 +21,7 @@ import { USES } from './used-settings.js';
  */
 export async function migrate({ env }: Context): Promise<ExitCode> {
   const config = standaloneConfig(env, USES.migrate);
-  for (const warning of schemaWarnings(config)) console.error(`warning: ${warning}`);
+  for (const warning of urlWarnings(config)) console.error(`warning: ${warning}`);
   try {
     await migrateDatabases(config);
     if (config.temporalAddress !== undefined) await registerAttributes(env);

@@ -20,7 +20,10 @@ const ATTENTION_LABELS: Readonly<Record<string, string>> = {
 export const attentionLabel = (value: string): string => ATTENTION_LABELS[value] ?? value;
 
 export const overdueAdvice = (subject: 'order' | 'refund'): string =>
-  `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
+  `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines${subject === 'order' ? '' : ', or its workflow keeps failing'}. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
+
+export const STOPPED_ADVICE =
+  'The order has stopped, because its workflow keeps failing. A developer must deploy a fix or the previous build, and the order then resumes. Do not pay by hand.';
 
 /** What a resolve does. `instructions.ts` says what follows. */
 export const BEFORE_RESOLVE =

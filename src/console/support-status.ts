@@ -14,6 +14,7 @@ export function supportStatus(
   if (order.attention.length > 0) return ['Needs an operator', 'bad'];
   if (rulesOutRefunds(dispute) || /^warning_(?!closed)/.test(dispute?.status ?? ''))
     return ['Disputed', 'bad'];
+  if (order.hasUnpaidResolve) return ['Refund may be owed', 'bad'];
   if (status === 'confirmed') {
     if (amountRefunded === 0) return ['Paid', 'good'];
     if (knownRefunded(order, refunds) < amountRefunded)

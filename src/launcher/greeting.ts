@@ -2,11 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { isFromFile } from '../platform/config.js';
 import { paymentWarning } from '../platform/payment-config.js';
-import { schemaWarnings } from '../platform/postgres/url.js';
+import { urlWarnings } from '../platform/postgres/url.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres/place.js';
 import { PROCESSES } from './stack-file.js';
 import type { Stack } from './stack-file.js';
+import { unreadEnvFileWarning } from './unread-env-file.js';
 
 export interface Addresses {
   readonly api: string;
@@ -33,12 +34,13 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
     ['Temporal Web UI', addresses.temporalUi],
     ['Temporal', addresses.temporal],
     ['Postgres', addresses.postgres],
-    ...schemaWarnings(config).map((warning) => ['Warning', warning] as const),
+    ...urlWarnings(config).map((warning) => ['Warning', warning] as const),
     // Shown only if the orders database is embedded. The other two may be embedded without it.
     ['Password file', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
     ['Data', dataDir],
     ['Postgres data', addresses.postgresFolder],
     ['Logs', join(dataDir, 'logs')],
+    ['Warning', unreadEnvFileWarning()],
   ];
   return [
     '',

@@ -150,8 +150,14 @@ export const OrderSchema = Type.Object({
     Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
     {
       description:
-        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines, and `money-kept` that the provider holds the money of a cancelled order. Later releases may add values.',
+        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, and `money-kept` that the provider holds the money of a cancelled order. Later releases may add values.',
     },
+  ),
+  workflowError: Type.Optional(
+    Type.String({
+      description:
+        'Why the workflow task of an open order keeps failing. Absent otherwise, and in webhooks.',
+    }),
   ),
   userId: orNull(
     Type.String({ description: 'Null if the order was redacted, or rebuilt from Temporal.' }),
@@ -176,6 +182,12 @@ export const OrderSchema = Type.Object({
   ),
   amountCaptured: amountIfAny(
     'What staff have captured at the provider in place of the whole hold. The order cannot follow or refund it.',
+  ),
+  hasUnpaidResolve: Type.Optional(
+    Type.Boolean({
+      description:
+        'True if an operator has resolved a refund through the provider, and the order has seen no such refund there. Absent otherwise.',
+    }),
   ),
   dispute: orNull(
     Type.Object({

@@ -10,6 +10,7 @@ import { rejectionOf } from './responses.js';
 import type { DocumentOf } from './schema-parts.js';
 import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.js';
 import type { Details } from './steps.js';
+import { workflowErrorOf } from './store/attention.js';
 import type { OrderRow } from './store/order-rows.js';
 
 export interface TemporalUi {
@@ -28,12 +29,14 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const steps = notedStepsOf(row);
   const details = detailsOf(steps);
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
+  const workflowError = workflowErrorOf(row);
   return {
     orderId: order.orderId,
     sagaId: workflowId,
     tenant: row.tenant,
     status,
     attention: row.attention,
+    ...(workflowError !== undefined && { workflowError }),
     userId: row.userId,
     reference: row.reference,
     description: order.description ?? null,
@@ -44,6 +47,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     ...(amountKept > 0 && { amountKept }),
     ...(amountSettled > 0 && { amountSettled }),
     ...(row.partialCapture && { amountCaptured: row.partialCapture.amountCharged }),
+    ...(row.unpaidResolves.length > 0 && { hasUnpaidResolve: true }),
     dispute,
     currency: order.currency,
     items: order.items,

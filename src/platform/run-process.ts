@@ -4,7 +4,7 @@ import { configOfProcess } from './config.js';
 import type { Config } from './config.js';
 import { createLogger } from './logger.js';
 import { paymentWarning } from './payment-config.js';
-import { schemaWarnings } from './postgres/url.js';
+import { urlWarnings } from './postgres/url.js';
 import { startTracing } from './tracing/start.js';
 
 /**
@@ -21,7 +21,7 @@ export async function runProcess(
   process.removeAllListeners('warning').on('warning', (err) => logger.warn({ err }, err.name));
   const warning = paymentWarning(config.payments);
   if (warning !== undefined && name !== 'inventory') logger.warn(warning);
-  for (const ignored of schemaWarnings(config)) logger.warn(ignored);
+  for (const ignored of urlWarnings(config)) logger.warn(ignored);
   try {
     // Tracing must start before anything that it instruments is created.
     await startTracing(name, config, logger);

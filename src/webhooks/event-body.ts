@@ -3,13 +3,15 @@ import type { TemporalUi } from '../orders/documents.js';
 import { documentOfRefund } from '../orders/refund-documents.js';
 import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.js';
 import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.js';
+import { WORKFLOW_NOTE } from '../saga/model/index.js';
 import type { Limits } from '../saga/model/index.js';
 import type { Columns } from '../saga/postgres/index.js';
 import type { PendingDelivery, Query } from './queue.js';
 
+/** A saga that writes an event has gone on, although the reconciler may not have cleared its workflow's error yet. */
 const readSnapshot = (table: string, columns: string): string => `
   select ${columns}, v.snapshot -> 'payment' as payment, v.created_at as event_created_at, v.xmin::text as event_version
-  from webhook_events v, jsonb_populate_record(null::${table}, v.snapshot) o
+  from webhook_events v, jsonb_populate_record(null::${table}, v.snapshot #- '{step_notes,${WORKFLOW_NOTE}}') o
   where v.event_id = $1 and v.body is null`;
 
 /** Only if the row is unchanged, because a redaction may have erased what the body was rendered from. */

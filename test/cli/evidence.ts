@@ -62,6 +62,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       attention: [],
       payment: null,
       returnable: [],
+      unpaidResolves: [],
       money: moneyOf({ input: ORDER, status: outcome.status, steps }, [], null),
       status: outcome.status,
       decision: isConfirmed ? 'keep' : 'undo',

@@ -251,7 +251,7 @@ describe('explain and doctor', () => {
 
     assert.equal(text.exitCode, 0, text.out);
     assert.match(text.out, /^ok +payment provider +demo: no money moves$/m);
-    assert.match(text.out, /\n26 ok, 0 to look at, 0 failed\n$/);
+    assert.match(text.out, /\n27 ok, 0 to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];

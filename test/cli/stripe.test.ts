@@ -200,7 +200,7 @@ describe('the command line, with Stripe and manual capture', () => {
     stripe.deny();
 
     assert.match(out, /^fail +provider refunds +The key lacks write access to Refunds/m);
-    assert.match(out, /^warn +provider disputes +The key lacks read access to Disputes/m);
+    assert.match(out, /^warn +provider disputes +The key lacks read access to Payment Disputes/m);
     assert.equal(exitCode, 5);
   });
 });

@@ -24,6 +24,10 @@ const CASES: Readonly<Record<string, readonly object[]>> = {
   ],
   'Partly refunded': [{ amountRefunded: 1 }],
   Refunded: [{ amountRefunded: 4500 }],
+  'Refund may be owed': [
+    { hasUnpaidResolve: true, amountRefunded: 4500 },
+    { hasUnpaidResolve: true, status: 'cancelled', steps: NO_STOCK },
+  ],
   Disputed: [
     { dispute: { status: 'needs_response' }, amountRefunded: 1 },
     { dispute: { status: 'warning_needs_response' } },

@@ -4,13 +4,14 @@ import { ROOT } from '../support/build.js';
 import { execute } from '../support/process.js';
 import type { Rig } from './rig.js';
 
-/** Adds a pause before each step of `placeOrder`, with the required `patched()` call or without. */
-export type Change = 'patched' | 'unpatched';
+/** Adds a pause before each step of `placeOrder`, with the required `patched()` call or without. Or adds a bug after the charge. */
+export type Change = 'patched' | 'unpatched' | 'broken';
 
 const STEP = /await saga\.step\("(\w+)"/g;
-const PAUSE: Readonly<Record<Change, string>> = {
+const CHANGES: Readonly<Record<Change, string>> = {
   patched: "if (patchedAs('pause-before-$1')) await pause(10); $&",
   unpatched: 'await pause(10); $&',
+  broken: "if ('$1' === 'inventory') start.input.giftNote.trim(); $&",
 };
 
 /** Builds a copy of the product with a changed workflow. @returns the folder of the copy. */
@@ -26,7 +27,7 @@ export async function changedBuild(rig: Pick<Rig, 'folder'>, change: Change): Pr
   const text = await readFile(file, 'utf8');
   if (text.search(STEP) < 0) throw new Error('placeOrder has no step to pause before.');
   const imports = `import { patched as patchedAs, sleep as pause } from '@temporalio/workflow';\n`;
-  await writeFile(file, imports + text.replaceAll(STEP, PAUSE[change]));
+  await writeFile(file, imports + text.replaceAll(STEP, CHANGES[change]));
   await rm(join(folder, 'dist/workflow-bundle.js'));
   const bundle = "import('./scripts/workflow-bundle.ts').then((one) => one.bundleWorkflows())";
   await execute(process.execPath, ['--import=tsx', '--eval', bundle], {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { temporaryFolder } from '../../hammer/cleanup.js';
 import { stackSettings } from '../../src/launcher/environment.js';
 import { greeting } from '../../src/launcher/greeting.js';
+import { unreadEnvFileWarning } from '../../src/launcher/unread-env-file.js';
 import { loadSecretFiles } from '../../src/platform/config.js';
 
 describe('the greeting of npm start', () => {
@@ -34,6 +35,20 @@ describe('the greeting of npm start', () => {
     for (const env of [STRIPE, { ...STRIPE, ORDER_DEFAULTS: 'on' }]) {
       assert.deepEqual(bodyOf(shown(env)), { ...FULL_ORDER, paymentMethod: 'pm_card_visa' });
     }
+  });
+
+  it('says that .env is not read, unless it is passed', () => {
+    const folder = temporaryFolder('env');
+    assert.equal(unreadEnvFileWarning(folder, []), undefined);
+
+    writeFileSync(join(folder, '.env'), 'PAYMENT_PROVIDER=stripe');
+
+    assert.match(
+      unreadEnvFileWarning(folder, ['--env-file', 'other.env'])!,
+      /not read.*-- --env-file \.env/,
+    );
+    for (const args of [['--env-file', './.env'], [`--env-file=${folder}/.env`]])
+      assert.equal(unreadEnvFileWarning(folder, args), undefined);
   });
 
   it('shows Stripe’s mode and whether webhooks are on, and no secret', () => {

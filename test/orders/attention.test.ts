@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.js';
+import { workflowErrorOf } from '../../src/orders/store/attention.js';
 import { createOrderChanges } from '../../src/orders/store/order-changes.js';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import type { ListFilter } from '../../src/orders/store/order-lists.js';
@@ -71,6 +72,32 @@ describe('what needs an operator', () => {
   });
   beforeEach(() => database.pool.query('delete from orders; delete from order_refunds'));
   after(() => database.drop());
+
+  const noted = (state: string, lastError = 'bug') => ({
+    step_notes: { '#workflow': { state, lastError } },
+  });
+
+  for (const [what, columns, expected] of [
+    ['that keeps failing', { ...PROCESSING, ...noted('stuck') }, ['overdue']],
+    ['of a stuck order', { ...STUCK, ...noted('stuck') }, ['compensation-stuck', 'overdue']],
+    ['that has only begun to fail', { ...PROCESSING, ...noted('running') }, []],
+    ['whose error a worker of 0.5.0 has cleared', { ...PROCESSING, ...noted('stuck', '') }, []],
+    ['that has ended', noted('stuck'), []],
+  ] as const) {
+    it(`${expected.length > 0 ? 'includes' : 'leaves out'} a workflow ${what}`, async () => {
+      const id = await order(columns);
+
+      await assertAttention(id, expected);
+      assert.equal(workflowErrorOf(await read(id)), expected.length > 0 ? 'bug' : undefined);
+    });
+  }
+
+  it('includes the order of a refund whose workflow keeps failing', async () => {
+    const id = await order();
+    await refund(id, { ...OPEN_REFUND, ...noted('stuck') });
+
+    await assertAttention(id, ['overdue']);
+  });
 
   for (const [what, table, columns, seconds] of [
     ['a processing order', 'orders', PROCESSING, 2 * STEP + COMMIT],

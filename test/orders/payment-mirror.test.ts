@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { unpaidResolveChecks } from '../../src/cli/doctor/unpaid-resolves.js';
 import { moneyStatement } from '../../src/domain/money-statement.js';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
 import { documentOfRow } from '../../src/orders/documents.js';
@@ -431,6 +432,82 @@ describe('the payment mirror of an order of ¥1,000', () => {
       (await events('order.disputed')).map(({ data }) => [data['dispute'], data['amountRefunded']]),
       statuses.map((status) => [dispute(status), 0]),
     );
+  });
+
+  it('keeps a workflow’s error out of the stored events', async () => {
+    const id = await order({
+      ...cancelled({ compensationState: 'stuck' }, 'needs_attention'),
+      step_notes: { '#workflow': { state: 'stuck', lastError: 'no address for Ada' } },
+    });
+
+    await show(id, [], { dispute: dispute('lost') });
+
+    const sent = await events('order.needs_attention', 'order.disputed');
+    assert.equal((await read(id)).workflowError, 'no address for Ada');
+    assert.deepEqual(
+      sent.map(({ data }) => data['workflowError']),
+      [undefined, undefined],
+    );
+  });
+
+  describe('after a resolve', () => {
+    async function resolveIn(kind: string, daysAgo: number, more = {}): Promise<string> {
+      const at = new Date(Date.now() - daysAgo * 86_400_000).toISOString();
+      const interventions = [{ action: 'resolve', ...BY, at, terms: { view: null, ...more } }];
+      const id = await order(
+        kind === 'payment' ? cancelled({ compensationState: 'resolved', interventions }) : {},
+      );
+      const steps = [{ name: 'refund', state: 'resolved', interventions }];
+      const sagaId =
+        kind === 'payment'
+          ? id
+          : await refund(id, { ...refundIn('resolved'), amount_minor: 1_000, steps });
+      await database.pool.query(
+        `insert into operator_actions (saga, tenant, saga_id, step, action, who, why, at, is_signalled)
+         values ('any', 'demo', $1, $2, 'resolve', 'ada', '', $3, true)`,
+        [sagaId, kind, at],
+      );
+      return id;
+    }
+    /** @returns whether the document has the debt, and whether `doctor` names the order. */
+    async function debtOf(id: string, refundedInLedger = 0): Promise<boolean[]> {
+      const entry = { key: 'key', orderId: id, currency: 'JPY', createdAt: new Date() };
+      const ledger = [
+        { ...entry, kind: 'charge', amount: 1_000 },
+        { ...entry, kind: 'refund', amount: refundedInLedger },
+      ];
+      const server = await startServer((_request, response) =>
+        response.end(JSON.stringify(ledger)),
+      );
+      const config = parseConfig({ DATABASE_URL: database.url, PAYMENT_URL: server.url });
+      const [found] = await unpaidResolveChecks(config).finally(server.close);
+      const isNamed = found!.detail.includes(id);
+      assert.equal(found!.state, isNamed ? 'warn' : 'ok');
+      return [(await read(id)).hasUnpaidResolve === true, isNamed];
+    }
+
+    for (const kind of ['payment', 'refund']) {
+      it(`of a ${kind} shows the debt until the provider has the refund`, async () => {
+        const id = await resolveIn(kind, 29);
+        assert.deepEqual(await debtOf(id), [true, true]);
+
+        await show(id, [reported(600), reported(400)]);
+
+        assert.deepEqual(await debtOf(id), [false, false]);
+      });
+    }
+
+    it('shows no debt if it is paid outside', async () => {
+      assert.deepEqual(await debtOf(await resolveIn('refund', 0, { paidOutside: true })), [
+        false,
+        false,
+      ]);
+    });
+
+    it('ends the warning after 30 days, or if only the ledger can show the refund', async () => {
+      assert.deepEqual(await debtOf(await resolveIn('payment', 31)), [true, false]);
+      assert.deepEqual(await debtOf(await resolveIn('payment', 0), 1_000), [true, false]);
+    });
   });
 
   it('gives an event of the saga the amounts of its time', async () => {

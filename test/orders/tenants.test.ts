@@ -174,7 +174,8 @@ const INTRUSIONS: {
     changed: async ({ periods }) => {
       assert.deepEqual(await periods.changed(fromNowOn(), undefined, PAGE), []);
     },
-    // For all tenants: the audit.
+    // For all tenants: the audit and `doctor`.
+    resolvedSince: () => Promise.resolve(),
     byIdsOfAnyTenant: () => Promise.resolve(),
     feedPosition: () => Promise.resolve(),
     withRefunds: () => Promise.resolve(),

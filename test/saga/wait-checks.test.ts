@@ -75,6 +75,19 @@ describe('sagas that wait', () => {
     );
   }
 
+  it('are all checked by the reconciler while one of them fails', async () => {
+    const { store } = bind({ isPending }).options;
+    const suspects = async () => (await store.suspectWaiting(0, 3_600, 500)).length;
+    await addRows('waiting', 20, '1 minute');
+    assert.equal(await suspects(), 5);
+
+    await database.pool.query(
+      `update saga_instances set step_notes = '{"#workflow": {"lastError": "bug"}}' where id = (select min(id) from saga_instances)`,
+    );
+
+    assert.equal(await suspects(), 20);
+  });
+
   describe('with wait checks', () => {
     /** @returns the ids that one round has checked, and those that it has woken. */
     async function round(sweep: WaitSweep<Trip>) {

@@ -13,7 +13,7 @@ import {
 } from '../../platform/postgres/startup.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
-import { withinTimeLimit } from '../../saga/client/index.js';
+import { grpcErrorOf, withinTimeLimit } from '../../saga/client/index.js';
 import { remembered } from '../../util/remembered.js';
 import { within } from '../../util/within.js';
 import { component } from '../openapi/components.js';
@@ -27,6 +27,9 @@ const CHECK_TIMEOUT_MS = 2_000;
 /** Temporal Cloud allows a namespace 30 list calls a second. These two checks count, and repairs need the allowance. */
 const REMEMBER_ATTRIBUTES = { resultMs: 60_000, errorMs: 1_000 };
 const REMEMBER_WORKER = { resultMs: 5_000, errorMs: 1_000 };
+
+/** The gRPC codes PERMISSION_DENIED and UNAUTHENTICATED. */
+const DENIED: ReadonlySet<unknown> = new Set([7, 16]);
 
 type CheckResult = Static<typeof Check>;
 
@@ -129,10 +132,16 @@ async function check(name: string, run: () => Promise<string>): Promise<CheckRes
   try {
     return { name, ok: true, detail: await within(CHECK_TIMEOUT_MS, run(), timedOut) };
   } catch (error) {
-    // A driver's message may name hosts and users, and this route needs no token.
-    const isSafe = error instanceof CheckFailed || error instanceof UnusableDatabase;
-    return { name, ok: false, detail: isSafe ? error.message : 'not reachable' };
+    return { name, ok: false, detail: safeCauseOf(error) };
   }
+}
+
+/** A driver's message may name hosts and users, and this route needs no token. */
+function safeCauseOf(error: unknown): string {
+  if (error instanceof CheckFailed || error instanceof UnusableDatabase) return error.message;
+  return DENIED.has(grpcErrorOf(error)?.code)
+    ? 'Temporal rejects the credentials'
+    : 'not reachable';
 }
 
 async function checkPostgres({ pool }: RouteContext): Promise<string> {

@@ -1,12 +1,12 @@
 /** Runs `explain`'s comparison on a page of orders. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { amountDisputed } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
+import { amountsOfView } from '../../domain/provider-amounts.js';
 import { detailsOf } from '../../orders/steps.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../explain/contradictions.js';
-import { entriesOf, ledgerOf, totalOf } from '../explain/evidence.js';
+import { amountsOfLedger, ledgerOf, totalOf } from '../explain/evidence.js';
 import type {
   BundledStep,
   ChargeEvidence,
@@ -16,7 +16,7 @@ import type {
 import { parsedFrom } from '../read-from.js';
 import type { ReadCharge } from './charges.js';
 import { findingFor } from './finding.js';
-import type { Amounts, Finding } from './finding.js';
+import type { Finding } from './finding.js';
 import type { AuditedOrders } from './orders.js';
 import type { Read } from './patient-reader.js';
 import { amountsOfListed } from './payments.js';
@@ -127,7 +127,7 @@ function findingOf(evidence: Evidence, listed: Payment | undefined): Finding {
       `its payment cannot be read: ${charge.error}`,
     ]);
   }
-  const amounts = amountsOf(evidence);
+  const amounts = charge.view ? amountsOfView(charge.view) : amountsOfLedger(evidence.payment);
   // A ledger may lack the refunds from the provider's dashboard.
   const atProvider = charge.view === undefined && listed ? amountsOfListed(listed) : amounts;
   const differences = [...contradictionsIn(evidence), ...unpaidResolves(evidence, atProvider)];
@@ -164,19 +164,5 @@ function withListed(finding: Finding, listed: Payment | undefined): Finding {
     charged: listed.amountCharged,
     refunded: Math.max(finding.refunded, listed.amountRefunded),
     differences: [...finding.differences, difference],
-  };
-}
-
-/** By the provider's view, or by the ledger of a service that reports none. */
-function amountsOf({ charge: { view }, payment }: Evidence): Amounts {
-  if (view === undefined) {
-    const sum = (kind: 'charge' | 'refund'): number =>
-      Math.round(totalOf(entriesOf(payment, kind))) || 0;
-    return { charged: sum('charge'), refunded: sum('refund'), disputed: 0 };
-  }
-  return {
-    charged: view.amountCharged,
-    refunded: totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded')),
-    disputed: amountDisputed(view.dispute),
   };
 }

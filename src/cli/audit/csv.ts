@@ -1,9 +1,9 @@
 import { open } from 'node:fs/promises';
 import { stringify } from 'csv-stringify/sync';
+import { netOf } from '../../domain/provider-amounts.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { usageError } from '../exit-codes.js';
 import { escapeFormulas } from '../formulas.js';
-import { netOf } from './finding.js';
 import type { Finding } from './finding.js';
 
 type Cell = string | number | null | undefined;

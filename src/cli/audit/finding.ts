@@ -1,16 +1,5 @@
+import type { Amounts } from '../../domain/provider-amounts.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-
-/** What the provider holds of one payment, in minor units. */
-export interface Amounts {
-  readonly charged: number;
-  /** The refunds that have succeeded. */
-  readonly refunded: number;
-  /** What an open or lost dispute has taken back. */
-  readonly disputed: number;
-}
-
-export const netOf = ({ charged, refunded, disputed }: Amounts): number =>
-  charged - refunded - disputed;
 
 /** The audit's result for one order, or for a payment that belongs to none. */
 export interface Finding extends Amounts {

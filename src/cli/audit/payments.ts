@@ -5,10 +5,11 @@ import { amountDisputed } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
 import { TotalsPageSchema } from '../../domain/payment-contract.js';
 import type { TotalsSchema } from '../../domain/payment-contract.js';
+import { netOf } from '../../domain/provider-amounts.js';
+import type { Amounts } from '../../domain/provider-amounts.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { unreadable } from '../read-from.js';
-import { netOf } from './finding.js';
-import type { Amounts, Finding } from './finding.js';
+import type { Finding } from './finding.js';
 import type { Read } from './patient-reader.js';
 import type { Period } from './period.js';
 

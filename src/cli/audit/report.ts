@@ -1,8 +1,8 @@
 import { formatMoney } from '../../domain/money.js';
+import { netOf } from '../../domain/provider-amounts.js';
 import type { CommandFailure } from '../exit-codes.js';
 import { plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
-import { netOf } from './finding.js';
 import type { Finding } from './finding.js';
 import type { PeriodFilter } from '../../orders/store/order-periods.js';
 

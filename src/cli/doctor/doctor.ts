@@ -1,5 +1,5 @@
 import { fullDiskUnder } from '../../launcher/full-disk.js';
-import { schemaWarnings } from '../../platform/postgres/url.js';
+import { urlWarnings } from '../../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
@@ -20,6 +20,7 @@ import { paymentChecks, readProvider } from './payment-checks.js';
 import { postgresChecks } from './postgres-checks.js';
 import { shopStepChecks } from './shop-step-checks.js';
 import { temporalChecks } from './temporal-checks.js';
+import { unpaidResolveChecks } from './unpaid-resolves.js';
 
 const COLOURS: Readonly<Record<Check['state'], Style>> = {
   ok: 'green',
@@ -49,12 +50,13 @@ export async function doctor(
       ledgerChecks(config, provider),
       ...postgresChecks(config),
       ...attentionChecks(config),
+      unpaidResolveChecks(config),
       shopStepChecks(config),
       ...temporalChecks(client, namespace, config),
     ]);
     return report(terminal, [
       ...envFileWarnings.map(envFileCheck),
-      ...schemaWarnings(config).map(databaseUrlCheck),
+      ...urlWarnings(config).map(databaseUrlCheck),
       ...addressCheck(deployment),
       ...(await withDiskCheck(stackFolder, checks.flat())),
     ]);
@@ -83,7 +85,7 @@ const envFileCheck = (warning: string): Check => ({
 
 const databaseUrlCheck = (warning: string): Check => ({
   name: 'database URL',
-  ...warn(warning, 'See docs/deployment.md#share-a-database.'),
+  ...warn(warning, 'See docs/deployment.md#managed-and-shared-servers.'),
 });
 
 function addressCheck(deployment: Deployment): readonly Check[] {

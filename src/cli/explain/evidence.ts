@@ -2,6 +2,7 @@ import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import type { OrderItem } from '../../domain/order.js';
 import type { PaymentView } from '../../domain/payment-contract.js';
+import type { Amounts } from '../../domain/provider-amounts.js';
 import type { RecordEvidence } from '../../orders/store/order-evidence.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
@@ -171,3 +172,10 @@ const isLedger = (value: unknown): value is readonly LedgerEntry[] =>
   value.every((entry: Partial<LedgerEntry> | null) => [entry?.kind, entry?.key].every(isText));
 
 const isText = (value: unknown): boolean => typeof value === 'string';
+
+/** What the provider holds, by the ledger of a service that reports no view. */
+export function amountsOfLedger(payment: ServiceEvidence): Amounts {
+  const sum = (kind: 'charge' | 'refund'): number =>
+    Math.round(totalOf(entriesOf(payment, kind))) || 0;
+  return { charged: sum('charge'), refunded: sum('refund'), disputed: 0 };
+}

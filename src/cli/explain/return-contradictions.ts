@@ -3,40 +3,27 @@ import { amountDisputed } from '../../domain/dispute.js';
 import {
   isLive,
   isDashboardRefund,
-  dashboardRefundsLike,
   dashboardRefundsSince,
-  refundUnder,
   totalOf,
   withView,
 } from '../../domain/money-facts.js';
-import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
+import type { PaymentRecord } from '../../domain/money-facts.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
 import { coversOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.js';
 import type { Cover } from '../../domain/resolve-covers.js';
 import { isPaidOutside, termsOf } from '../../domain/resolve-terms.js';
+import { resolvedOf } from '../../domain/resolved.js';
+import type { Resolved } from '../../domain/resolved.js';
 import { documentOfReported } from '../../orders/refund-documents.js';
 import { toOwnRefund } from '../../orders/store/refund-rows.js';
 import { entriesOf, totalOf as totalInLedger } from './evidence.js';
 import type { Evidence } from './evidence.js';
 
-export interface Resolved extends Cover {
-  /** Such as "the refund REF-…". */
-  readonly name: string;
-  /** Of the refund, or of the order. */
-  readonly requestedAt: Date;
-  /** The provider's refunds that our own call has made, or that may have replaced it. */
-  readonly related: readonly ReportedRefund[];
-  /** Whether a later refund at the provider may repeat its money. */
-  readonly isRepeatable: boolean;
-  /** False if it was stored after the call had ended. */
-  readonly hasCall: boolean;
-}
-
 export const ASK = 'ask its operator whether they have paid';
 
 export function returnContradictions(evidence: Evidence): readonly string[] {
   const record = currentRecord(evidence);
-  const all = resolvedOf(evidence, record);
+  const all = resolvedOf(evidence.order, evidence.refunds.map(toOwnRefund), record);
   if (record === null) return excessByLedger(evidence, all);
   return [
     ...excess(record, all),
@@ -51,44 +38,6 @@ export function currentRecord({ order, charge }: Evidence): PaymentRecord | null
   if (charge.view === undefined) return null;
   const view = { ...charge.view, version: Infinity };
   return withView(order.payment, { view, followsCompensation: true }, new Date());
-}
-
-export function resolvedOf({ order, refunds }: Evidence, record: PaymentRecord | null): Resolved[] {
-  const own = refunds.map(toOwnRefund);
-  const covers = coversOf(order, own, record);
-  const ofRefund = (refund: OwnRefund): Resolved[] => {
-    const cover = covers.refunds.get(refund.id);
-    if (cover === undefined) return [];
-    const related = [
-      refundUnder(refund.key, record?.view) ?? [],
-      dashboardRefundsLike(refund, record),
-    ].flat();
-    return [
-      {
-        ...cover,
-        name: `the refund ${refund.id}`,
-        requestedAt: refund.createdAt,
-        related,
-        isRepeatable: isLive(refund),
-        hasCall: true,
-      },
-    ];
-  };
-  const ofPayment = (cover: Cover, hasCall: boolean): Resolved => ({
-    ...cover,
-    name: 'the payment',
-    requestedAt: order.createdAt,
-    related: hasCall
-      ? (record?.view.providerRefunds ?? []).filter(({ refundKey }) => refundKey === null)
-      : [],
-    isRepeatable: cover.byOperator > 0,
-    hasCall,
-  });
-  return [
-    ...own.flatMap(ofRefund),
-    ...(covers.compensation ? [ofPayment(covers.compensation, true)] : []),
-    ...covers.settlements.map((one) => ofPayment(one, false)),
-  ];
 }
 
 /** An open dispute does not count, because the shop can still counter it with its refunds. */

@@ -9,6 +9,7 @@ import { documentOfAction, documentOfRow, documentOfStep } from '../../orders/do
 import type { StepDocument } from '../../orders/documents.js';
 import { refundDocuments } from '../../orders/refund-documents.js';
 import { stepsOf } from '../../orders/steps.js';
+import { workflowErrorOf } from '../../orders/store/attention.js';
 import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
@@ -18,6 +19,7 @@ import {
   detailLines,
   errorLines,
   paintedStatus,
+  workflowErrorLines,
 } from '../orders/order-text.js';
 import {
   paintedRefundStatus,
@@ -109,6 +111,7 @@ function workflowLines({ order, workflow, repair }: Evidence): readonly string[]
   return [
     workflowLine(order.workflowId, workflow),
     ...(repair === undefined ? [] : [workflowLine(repair.workflowId, repair)]),
+    ...workflowErrorLines(workflowErrorOf(order)),
   ];
 }
 
@@ -217,6 +220,7 @@ function refundLines(
   const [repaid, restocked] = [refundStep(refund, 'refund'), refundStep(refund, 'restock')];
   const details = [
     workflowLine(refund.workflowId, refund.workflow),
+    ...workflowErrorLines(workflowErrorOf(refund)),
     ...table([
       ...(amountMinor > 0 ? [callRow(payment, 'Refund', stateOf(repaid), repaid.key)] : []),
       ...(returnsGoods(refund.input)

@@ -1,4 +1,10 @@
-import { partialPaymentAdvice, moneyAdvice, overdueAdvice, whyStuck } from '../../client/advice.js';
+import {
+  partialPaymentAdvice,
+  moneyAdvice,
+  overdueAdvice,
+  STOPPED_ADVICE,
+  whyStuck,
+} from '../../client/advice.js';
 import { compensationInstruction, hasResolve } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
 import {
@@ -135,6 +141,9 @@ export const errorLines = ({
       : []),
   ].map(plain);
 
+export const workflowErrorLines = (error: string | undefined): readonly string[] =>
+  error === undefined ? [] : [`workflow error: ${plain(error)}`];
+
 /** What an operator must know about a step's compensation, if anything. */
 export function compensationAdvice(step: StepDocument, facts: OrderFacts): string | undefined {
   if (step.compensationState !== 'stuck' || hasResolve(step))
@@ -157,6 +166,7 @@ const keptHints = ({ orderId, amountKept }: OrderDocument): readonly string[] =>
 
 /** The row of an overdue order may still show a wait that the customer has finished. */
 function nextLines(order: OrderDocument): readonly string[] {
+  if (order.workflowError) return [...workflowErrorLines(order.workflowError), STOPPED_ADVICE];
   if (isOverdue(order)) {
     return [overdueAdvice(isFinal(order.status) ? 'refund' : 'order')];
   }

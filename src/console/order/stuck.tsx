@@ -3,6 +3,7 @@ import {
   partialPaymentAdvice,
   mayBeDuplicate,
   overdueAdvice,
+  STOPPED_ADVICE,
   whyStuck,
 } from '../../client/advice.js';
 import { hasResolve } from '../../client/instructions.js';
@@ -143,7 +144,15 @@ export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
   return (
     <div class="card stuck">
       <h2>{subject === 'order' ? 'This order' : 'A refund'} is overdue</h2>
-      <p>{overdueAdvice(subject)}</p>
+      <p>{order.workflowError ? STOPPED_ADVICE : overdueAdvice(subject)}</p>
+      {order.workflowError && (
+        <p>
+          Error:{' '}
+          <code>
+            <bdi>{order.workflowError}</bdi>
+          </code>
+        </p>
+      )}
       {open.map(
         ({ temporalUi, amount, currency }) =>
           temporalUi !== null && (

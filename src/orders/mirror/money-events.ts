@@ -58,7 +58,8 @@ export function settledEvent(data: RefundDocument, now: Date): NewEvent {
 
 function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]): Topic[] {
   const { dispute, amountKept } = order.money;
-  const data = documentOfRow(ui, order);
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- a redaction would not erase it from a stored body
+  const { workflowError, ...data } = documentOfRow(ui, order);
   const topics = separateRefunds(order, refunds).map((reported): Topic => {
     const refund = documentOfReported(order, reported);
     // `order.cancelled` reports a compensation that has succeeded.

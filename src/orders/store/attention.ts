@@ -1,8 +1,15 @@
 /** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
 import pg from 'pg';
 import type { Attention } from '../../domain/attention.js';
-import { ATTEMPT_OVERHEAD_MS, stepOf, waitDeadlineMs } from '../../saga/model/index.js';
+import {
+  ATTEMPT_OVERHEAD_MS,
+  isFinal,
+  stepOf,
+  waitDeadlineMs,
+  WORKFLOW_NOTE,
+} from '../../saga/model/index.js';
 import type { Limits, SagaDefinition } from '../../saga/model/index.js';
+import type { SagaRow } from '../../saga/postgres/index.js';
 import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 
@@ -48,7 +55,7 @@ export function orderWaitMs(row: string, limits: Limits): string {
       ${waitDeadlineMs(undefined, limits)}) end`;
 }
 
-/** The order's own value, or null, for the alias `o`. @param at the SQL of the time at which it is judged. */
+/** The array of the order's own values, for the alias `o`. @param at the SQL of the time at which it is judged. */
 export function attentionOfOrder(limits: Limits, at = 'now()'): string {
   const deadlineMs = callMs(limits.stepDeadlineMs, limits);
   const stepMs = DEADLINES_PER_STEP * deadlineMs;
@@ -59,16 +66,16 @@ export function attentionOfOrder(limits: Limits, at = 'now()'): string {
     when o.status = 'compensating' then ${COMPENSATIONS} * ${compensationMs}
     when ${isWaitingRow('o')} then ${orderWaitMs('o', limits)} + ${2 * stepMs}
     else coalesce(cardinality(o.plan), ${VERSION_1_STEPS})::bigint * ${stepMs} + ${deadlineMs} end`;
-  return valueOf('o', 'compensation-stuck', allowedMs, at);
+  return valuesOf('o', 'compensation-stuck', allowedMs, at);
 }
 
-/** A refund's value, or null, for the alias `r`. */
+/** The array of a refund's values, for the alias `r`. */
 function attentionOfRefund(limits: Limits): string {
   const stepMs = callMs(limits.attentionAfterSeconds * 1_000, limits);
   // The row may show a wait until the refund ends, so the later steps count too.
   const allowedMs = `cardinality(r.plan)::bigint * ${stepMs}
     + case when ${isWaitingRow('r')} then ${longestWaitMs(refundSaga, limits) + stepMs} else 0 end`;
-  return valueOf('r', 'refund-stuck', allowedMs, 'now()');
+  return valuesOf('r', 'refund-stuck', allowedMs, 'now()');
 }
 
 /** `moneyOf` gives the amount that is owed. A refund takes it from the moment of its admission, unless it fails. */
@@ -82,27 +89,39 @@ export const MONEY_KEPT = `(
 
 /** The sorted values of an order's saga and its refunds, for the alias `o`. `toOrderRow` adds `money-kept`. */
 export const attentionList = (limits: Limits): string => `array(
-  select ${attentionOfOrder(limits)} as attention
-  union select ${attentionOfRefund(limits)} from order_refunds r where r.order_id = o.order_id
-  except select null order by 1)`;
+  select unnest(${attentionOfOrder(limits)}) as attention
+  union select unnest(${attentionOfRefund(limits)}) from order_refunds r where r.order_id = o.order_id
+  order by 1)`;
 
 /**
  * A table with `order_id` and `attention` for each order and each refund that needs an operator. It reads only open
  * rows, and cancelled orders that have owed money. A refund is in it even if its order's row is missing, as it may be after a restore.
  */
 export const attentionCases = (limits: Limits): string => `(
-  select * from (
-    select o.order_id, ${attentionOfOrder(limits)} as attention from orders o where ${isOpen('o')}
-    union all
-    select r.order_id, ${attentionOfRefund(limits)} from order_refunds r where ${isOpen('r')}
-    union all
-    select order_id, 'money-kept' from ${MONEY_KEPT}
-  ) open_sagas where attention is not null) cases`;
+  select o.order_id, unnest(${attentionOfOrder(limits)}) as attention from orders o where ${isOpen('o')}
+  union all
+  select r.order_id, unnest(${attentionOfRefund(limits)}) from order_refunds r where ${isOpen('r')}
+  union all
+  select order_id, 'money-kept' from ${MONEY_KEPT}) cases`;
 
-/** A stuck saga has no deadline. Any other open one is overdue once its row has not changed for `allowedMs`. */
-const valueOf = (row: string, stuck: Attention, allowedMs: string, at: string): string => `case
-  when ${row}.status = 'needs_attention' then '${stuck}'
-  when ${isOpen(row)} and ${row}.updated_at + ${interval(`${allowedMs} + ${MARGIN_MS}`)} < ${at} then 'overdue' end`;
+/** A saga is overdue if its workflow has stopped, or if its row has not changed for `allowedMs`. A stuck one has no deadline. */
+const valuesOf = (
+  row: string,
+  stuck: Attention,
+  allowedMs: string,
+  at: string,
+): string => `array_remove(array[
+  case when ${row}.status = 'needs_attention' then '${stuck}' end,
+  case when not ${isOpen(row)} then null
+    when ${row}.step_notes @? '$."${WORKFLOW_NOTE}" ? (@.state == "stuck" && @.lastError != "")' then 'overdue'
+    when ${row}.status <> 'needs_attention' and ${row}.updated_at + ${interval(`${allowedMs} + ${MARGIN_MS}`)} < ${at} then 'overdue'
+  end], null)`;
+
+/** Why the workflow of an order or a refund has stopped, by the same rule. */
+export function workflowErrorOf({ status, stepNotes }: SagaRow): string | undefined {
+  const note = stepNotes?.[WORKFLOW_NOTE];
+  return !isFinal(status) && note?.state === 'stuck' && note.lastError ? note.lastError : undefined;
+}
 
 /** The longest that a call can take. Its last attempt may begin at the deadline, as it does after a local attempt. */
 const callMs = (deadlineMs: number, { stepTimeoutMs }: Limits): number =>

@@ -46,6 +46,12 @@ export function createOrderPeriods(pool: pg.Pool, limits: Limits) {
       return (await pool.query<Columns>(sql, [ids])).rows.map(toOrderRow);
     },
 
+    /** The orders of all tenants whose money an operator has resolved since that time, oldest first. */
+    async resolvedSince(from: Date): Promise<OrderRow[]> {
+      const sql = `select ${orderColumns(limits)} from orders o where o.order_id = any(array(${RESOLVED})) order by o.order_id`;
+      return (await pool.query<Columns>(sql, [from, null])).rows.map(toOrderRow);
+    },
+
     /** How far the workers have followed the change feed, and the payments that they have yet to read. */
     async feedPosition(): Promise<FeedPosition> {
       return (
@@ -78,6 +84,16 @@ const FAILED_REFUNDS = `
   union
   select order_id from order_payments where view @> '{"providerRefunds": [{"status": "failed"}]}'`;
 
+const RESOLVED = `
+  select coalesce(r.order_id, a.saga_id) from operator_actions a left join order_refunds r on r.refund_id = a.saga_id
+  where a.action = 'resolve' and a.step in ('payment', 'refund') and ${inPeriod('a.at')}
+  union
+  select order_id from order_payments, jsonb_array_elements(settlements) as settled where ${inPeriod(`settled ->> 'at'`)}
+  union
+  select order_id from (${FAILED_REFUNDS}) as failed,
+    jsonb_array_elements((select settled_refunds from orders o where o.order_id = failed.order_id)) as settled
+  where ${inPeriod(`settled ->> 'at'`)}`;
+
 const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
   select order_id from order_refunds where ${inPeriod('created_at')} or ${inPeriod('failed_later_at')}
   union
@@ -86,14 +102,7 @@ const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
   union
   select order_id from order_payments, unnest(dispute_changed_at) as changed_at where ${inPeriod('changed_at')}
   union
-  select coalesce(r.order_id, a.saga_id) from operator_actions a left join order_refunds r on r.refund_id = a.saga_id
-  where a.action = 'resolve' and a.step in ('payment', 'refund') and ${inPeriod('a.at')}
-  union
-  select order_id from order_payments, jsonb_array_elements(settlements) as settled where ${inPeriod(`settled ->> 'at'`)}
-  union
-  select order_id from (${FAILED_REFUNDS}) as failed,
-    jsonb_array_elements((select settled_refunds from orders o where o.order_id = failed.order_id)) as settled
-  where ${inPeriod(`settled ->> 'at'`)}
+  ${RESOLVED}
   union
   select order_id from payment_reads where due_at = ${NEVER_DUE} and ${inPeriod('created_at')}
   union

@@ -8,6 +8,8 @@ import { moneyOf } from '../../domain/order-money.js';
 import type { Money } from '../../domain/order-money.js';
 import type { Order, OrderItem } from '../../domain/order.js';
 import type { PartialCapture } from '../../domain/partial-capture.js';
+import type { Resolved } from '../../domain/resolved.js';
+import { unpaidResolvesOf } from '../../domain/unpaid-resolves.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
@@ -85,7 +87,7 @@ export const orderColumns = (limits: Limits): string =>
 
 /** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>
-  `${ownColumns(limits)}, array_remove(array[${attentionOfOrder(limits, at)}], null) as attention`;
+  `${ownColumns(limits)}, ${attentionOfOrder(limits, at)} as attention`;
 
 /** An order's request and steps, without what other tables add. */
 export interface OrderRequest extends SagaRow<Order>, PrivateFields {}
@@ -100,6 +102,8 @@ export interface OrderRow extends OrderRequest {
   readonly payment: PaymentRecord | null;
   readonly settledRefunds: readonly SettledRefund[];
   readonly money: Money;
+  /** The resolves through the provider for which the stored view shows no refund. */
+  readonly unpaidResolves: readonly Resolved[];
   readonly partialCapture?: PartialCapture | undefined;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
@@ -133,11 +137,13 @@ export const refundsIn = (row: Columns): readonly RefundRow[] =>
 
 /** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(
-  order: Omit<OrderRow, 'payment' | 'money' | 'returnable'>,
+  order: Omit<OrderRow, 'payment' | 'money' | 'returnable' | 'unpaidResolves'>,
   refunds: readonly RefundRow[],
   payment: PaymentRecord | null,
 ): OrderRow {
-  const money = moneyOf(order, refunds.map(toOwnRefund), payment);
+  const own = refunds.map(toOwnRefund);
+  const money = moneyOf(order, own, payment);
+  const unpaidResolves = unpaidResolvesOf(order, own, payment);
   const attention: Attention[] = order.attention.filter((value) => value !== 'money-kept');
   if (money.amountKept > 0) attention.push('money-kept');
   const { items } = order.input;
@@ -146,7 +152,7 @@ export function withPayment(
     .filter(({ status, input }) => input.restock && status !== 'cancelled')
     .flatMap(({ input }) => input.items ?? items);
   const returnable = order.status === 'confirmed' ? withoutUnits(items, returned) : [];
-  return { ...order, payment, money, returnable, attention: attention.sort() };
+  return { ...order, payment, money, unpaidResolves, returnable, attention: attention.sort() };
 }
 
 /** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */

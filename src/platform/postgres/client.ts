@@ -24,6 +24,10 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     /unsupported startup parameter.*options/,
     'A pooler may not pass options on. Remove them from the URL, and set them on a role that only Order Saga uses, as in: alter role NAME set search_path = order_saga.',
   ],
+  [
+    /%3D.* requires a value/i,
+    'A bare % or a space in the URL makes the driver encode all of it again. Percent-encode the password: write % as %25, and a space as %20.',
+  ],
 ];
 
 type Connected = (error: Error | null, client?: pg.Client) => void;

@@ -29,20 +29,29 @@ export function searchPathParameter(schema: string): string {
   return `options=${encodeURIComponent(`-csearch_path=${name.replaceAll(' ', '\\ ')}`)}`;
 }
 
-/** Warns of each schema that a URL names in vain. Obeying it would hide the tables that a deployment already has. */
-export function schemaWarnings(config: Config): readonly string[] {
-  return (['databaseUrl', 'paymentDatabaseUrl', 'inventoryDatabaseUrl'] as const).flatMap((field) =>
-    ignoredSchemas(config[field]).map(
-      ([parameter, schema]) =>
-        `${DATABASES[field].name} has ${parameter}=${schema}, which is ignored: the tables are on the role's search_path, usually in public. ` +
-        `For a new deployment, write ${searchPathParameter(schema)} instead. If this one has data, only remove the parameter, because no table moves.`,
-    ),
+/** Warns of each parameter that a URL has in vain. */
+export function urlWarnings(config: Config): readonly string[] {
+  return (['databaseUrl', 'paymentDatabaseUrl', 'inventoryDatabaseUrl'] as const).flatMap(
+    (field) => {
+      const url = config[field];
+      if (url === undefined) return [];
+      const { searchParams } = new URL(url);
+      const warnings = ignoredSchemas(searchParams).map(schemaWarning);
+      if (searchParams.get('channel_binding') === 'require') warnings.push(CHANNEL_BINDING_WARNING);
+      return warnings.map((warning) => `${DATABASES[field].name} has ${warning}`);
+    },
   );
 }
 
-function ignoredSchemas(url: string | undefined): readonly (readonly [string, string])[] {
-  if (url === undefined) return [];
-  const { searchParams } = new URL(url);
+const CHANNEL_BINDING_WARNING =
+  'channel_binding=require, which is ignored: it neither requires TLS nor verifies the server. Write sslmode=verify-full instead.';
+
+/** Obeying the parameter would hide the tables that a deployment already has. */
+const schemaWarning = ([parameter, schema]: readonly [string, string]): string =>
+  `${parameter}=${schema}, which is ignored: the tables are on the role's search_path, usually in public. ` +
+  `For a new deployment, write ${searchPathParameter(schema)} instead. If this one has data, only remove the parameter, because no table moves.`;
+
+function ignoredSchemas(searchParams: URLSearchParams): readonly (readonly [string, string])[] {
   if (/search.path/.test(searchParams.get('options') ?? '')) return [];
   return [...searchParams].filter(
     ([parameter, schema]) => SCHEMA_PARAMETER.test(parameter) && !['', 'public'].includes(schema),

@@ -9,7 +9,11 @@ import type { SagaStatus, StepRecord } from './state.js';
 /** By step name. */
 export type StepNotes = Readonly<Record<string, Partial<StepRecord>>>;
 
-/** In place of a step's name: the note whose `lastError` says why the saga's workflow task keeps failing. */
+/**
+ * In place of a step's name: the note whose `lastError` says why the saga's workflow task keeps failing. Its `startedAt`
+ * says since when, and its `state` is `stuck` once that has lasted too long for a deploy.
+ * @internal
+ */
 export const WORKFLOW_NOTE = '#workflow';
 
 /** A note can only move a call forward from these states. */

@@ -46,3 +46,5 @@ export type {
 } from '../common/index.js';
 /** @internal */
 export type { Overflow } from '../common/index.js';
+/** @internal */
+export { WORKFLOW_NOTE } from '../common/index.js';

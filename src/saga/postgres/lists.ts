@@ -1,9 +1,10 @@
 /** The SQL that lists a table's sagas, and that deletes finished ones. */
 import pg from 'pg';
-import { afterCommitId, WORKFLOW_NOTE } from '../common/index.js';
+import { afterCommitId } from '../common/index.js';
 import type { SagaStatus } from '../common/index.js';
 import { supportOf } from './table.js';
 import type { SagaTable } from './table.js';
+import { IS_FAILING } from './waits.js';
 
 export interface ListFilter {
   /** Default: all tenants. */
@@ -26,7 +27,7 @@ export interface ListOptions extends ListFilter {
 }
 
 const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled')
-  and (status = 'needs_attention' or step_notes -> '${WORKFLOW_NOTE}' ->> 'lastError' <> '')`;
+  and (status = 'needs_attention' or ${IS_FAILING})`;
 
 /** @param select reads the table under the alias `o`. */
 export function listQuery(

@@ -156,6 +156,24 @@ class Migrator extends Postgrator {
     return Math.max(0, ...applied.filter((version) => version < Math.min(...pending)));
   }
 
+  /** Postgrator's own error names neither the cause nor the cure. */
+  override async migrate(target?: string): Promise<Postgrator.Migration[]> {
+    try {
+      return await super.migrate(target);
+    } catch (cause) {
+      const version = /MD5 checksum failed for migration \[(\d+)\]/.exec(reasonOf(cause))?.[1];
+      if (version === undefined) throw cause;
+      const { folder, table } = this.#source;
+      throw new Error(
+        `Migration ${version} in ${fileURLToPath(folder)} differs from the one that has run (MD5 checksum failed). ` +
+          'Restore the file as it ran, and put the change into a new migration. ' +
+          'If your own migration has run under a number that a release now uses, give its file a free number from 9000, and record that, as in: ' +
+          `update ${table} set version = 9000 where version = ${version}`,
+        { cause },
+      );
+    }
+  }
+
   /** A folder that cannot be read would count as empty. */
   override async getMigrations(): Promise<Postgrator.Migration[]> {
     try {

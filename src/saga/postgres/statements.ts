@@ -1,6 +1,6 @@
 import { columnsOf, supportOf } from './table.js';
 import type { SagaTable } from './table.js';
-import { IS_WAITING, waitStatements } from './waits.js';
+import { IS_FAILING, IS_WAITING, waitStatements } from './waits.js';
 
 const STATE = 'o.status, o.decision, o.reason, o.steps, o.step_notes as "stepNotes"';
 
@@ -28,14 +28,14 @@ export function statementsFor(table: SagaTable<unknown>) {
 
   /**
    * Open sagas that have not changed recently, in index order. It skips those that the wait checks cover, and those with a
-   * recent check since their last change.
+   * recent check since their last change. A failing one is checked in each round, so that its note stays current.
    * A timestamp in the future counts as old: the clock was ahead when it was written.
    */
   const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
     where ${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
       and not ($4 and ${IS_WAITING}) and updated_at not between now() - make_interval(secs => $1::integer) and now()
-      and (checked_at is null or checked_at < updated_at
+      and (checked_at is null or checked_at < updated_at or ${IS_FAILING}
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
     order by coalesce(checked_at, updated_at)
     limit ${limit} for update skip locked`;

@@ -1,5 +1,5 @@
 /** The SQL on sagas that wait for an outside event. A row's `updated_at` is when its wait began. */
-import { ITEM_SEPARATOR } from '../common/index.js';
+import { ITEM_SEPARATOR, WORKFLOW_NOTE } from '../common/index.js';
 import type { SagaTable } from './table.js';
 
 const WAITING_STEP =
@@ -8,6 +8,8 @@ const WAITING_STEP =
 /** A stuck step may wait too, but without a deadline. Its workflow keeps polling. */
 export const IS_WAITING = `(status = 'processing' and decision is null
   and coalesce(steps @? '${WAITING_STEP}', false))`;
+
+export const IS_FAILING = `coalesce(step_notes -> '${WORKFLOW_NOTE}' ->> 'lastError' <> '', false)`;
 
 /** A workflow that Temporal has lost is on no list. This many per round find it early if few sagas wait. */
 const SAMPLE = 5;
@@ -38,17 +40,20 @@ export function waitStatements(
       ${selectFrom('taken')}`,
 
     /**
-     * Selects the waiting sagas that are cancelled or overdue, and a sample of the others. It does not set `checked_at`,
-     * which times the wait checks. The age also uses `created_at`, because a user's trigger may move `updated_at` at each check.
+     * Selects the waiting sagas that are cancelled, overdue or failing, and a sample of the others. The sample grows while
+     * one fails, because a bug seldom stops only one. It does not set `checked_at`, which times the wait checks.
+     * The age also uses `created_at`, because a user's trigger may move `updated_at` at each check.
      */
     suspect: `
       with idle as (
-        select ${id} as id, cancel_requested_at is not null or updated_at < now() - ${deadline} as is_late
+        select ${id} as id, ${IS_FAILING} as is_failing,
+          ${IS_FAILING} or cancel_requested_at is not null or updated_at < now() - ${deadline} as is_late
         from ${name} where ${waiting} and least(created_at, updated_at) not between now() - make_interval(secs => $1) and now()
       )
       ${selectFrom(name)} where o.${id} = any(array(
         (select id from idle where is_late order by random() limit $3)
-        union all (select id from idle where not is_late order by random() limit ${SAMPLE})))`,
+        union all (select id from idle where not is_late order by random()
+          limit case when exists (select from idle where is_failing) then $3 else ${SAMPLE} end)))`,
 
     among: selectFrom(
       `(select * from ${name} where ${id} = any($1) and ${only} and ${IS_WAITING})`,

@@ -26,8 +26,11 @@ export async function checkWaits<Input>(
   const rows = await store.takeWaiting(everySeconds, Math.ceil(maxPerSecond * WAIT_ROUND_SECONDS));
   await pLimit(IN_FLIGHT).map(rows, async (row) => {
     checkIn?.();
+    const isPending = await check(row).catch(note);
+    // An earlier wake may have met a bug. The reconciler only samples the waiting sagas, so it could miss that.
+    if (isPending === false) await saga.recover(row, true).catch(note);
     // If the check cannot tell, the step's own call can.
-    if ((await check(row).catch(note)) !== true) await saga.wake(row.tenant, row.id).catch(note);
+    if (isPending !== true) await saga.wake(row.tenant, row.id).catch(note);
   });
   if (errors.length === 0) return;
   const fields = { saga: definition.workflow, failures: errors.length, error: errors[0] };

@@ -40,6 +40,26 @@ describe('a shop’s own database', () => {
     for (const name of DATABASES) await withPool(url, (pool) => checkDatabase(pool, name));
   }
 
+  it('says to encode a URL with a bare %', async () => {
+    await assert.rejects(
+      migrate('orders', `${urlIn('public')}&application_name=50%off`),
+      /write % as %25/,
+    );
+  });
+
+  it('says what to do if another migration has run under a number, and that works', async () => {
+    await migrate('payment', database.url);
+    const [table] = (await tablesIn('public')).filter((name) => name.includes('versions'));
+    await database.pool.query(`update ${table!} set md5 = 'of a fork' where version = 9;
+      alter table provider_status drop column events_key, drop column events_left`);
+
+    const message = String(await migrate('payment', database.url).catch(String));
+
+    assert.match(message, /Migration 9 .* differs .*Restore the file/);
+    await database.pool.query(/update .* = 9\b/.exec(message)![0]);
+    assert.deepEqual(await migrate('payment', database.url), [9]);
+  });
+
   it('takes orders, payment and inventory in a schema each', async () => {
     for (const name of DATABASES) {
       await database.pool.query(`create schema ${name}`);

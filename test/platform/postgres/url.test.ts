@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { parseConfig } from '../../../src/platform/config.js';
-import { schemaWarnings } from '../../../src/platform/postgres/url.js';
+import { urlWarnings } from '../../../src/platform/postgres/url.js';
 
 const warningsOf = (query: string, variable = 'DATABASE_URL') =>
-  schemaWarnings(parseConfig({ [variable]: `postgres://shop:secret@db/shop?${query}` }));
+  urlWarnings(parseConfig({ [variable]: `postgres://shop:secret@db/shop?${query}` }));
 
 describe('a schema in a database URL', () => {
   for (const [parameter, variable] of [
@@ -25,4 +25,11 @@ describe('a schema in a database URL', () => {
       assert.deepEqual(warningsOf(query), []);
     });
   }
+});
+
+describe('channel binding in a database URL', () => {
+  it('gets a warning if it is required', () => {
+    assert.match(warningsOf('channel_binding=require').join(), /is ignored.*sslmode=verify-full/);
+    assert.deepEqual(warningsOf('channel_binding=prefer'), []);
+  });
 });

@@ -1,5 +1,6 @@
 /** In a burst, thousands of sagas stand still only because they wait for a worker. Checking each would slow all of them. */
 import { randomInt } from 'node:crypto';
+import { WORKFLOW_NOTE } from '../../common/index.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { StartOptions } from '../options.js';
 import { isQueued, listedAsClosed } from '../temporal/queued.js';
@@ -11,7 +12,7 @@ const SAMPLE = 10;
 
 /**
  * If most sagas of a sample wait for a worker, this keeps only the rest of the sample, and those that are cancelled,
- * decided or listed as closed. Visibility lags in a burst, so it means nothing if a saga is not listed at all.
+ * decided, failing or listed as closed. Visibility lags in a burst, so it means nothing if a saga is not listed at all.
  */
 export async function withoutBacklog(
   { client, taskQueue }: Pick<StartOptions<unknown>, 'client' | 'taskQueue'>,
@@ -32,8 +33,11 @@ export async function withoutBacklog(
   }
 }
 
-const isGoingForward = ({ status, decision, cancelRequestedAt }: OpenSaga): boolean =>
-  status === 'processing' && decision === null && cancelRequestedAt === null;
+const isGoingForward = ({ status, decision, cancelRequestedAt, stepNotes }: OpenSaga): boolean =>
+  status === 'processing' &&
+  decision === null &&
+  cancelRequestedAt === null &&
+  !stepNotes?.[WORKFLOW_NOTE]?.lastError;
 
 /** It differs from round to round, so that a lasting backlog hides no saga for ever. */
 function sampleOf(workflowIds: readonly string[]): string[] {

@@ -1,4 +1,5 @@
 /** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
+import { isDeepStrictEqual } from 'node:util';
 import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
 import type { SagaDefinition, StepRecord } from '../../common/index.js';
 import type { SagaRow } from '../../postgres/table.js';
@@ -6,7 +7,7 @@ import type { SagaOptions } from '../options.js';
 import { isIdle } from '../temporal/runs.js';
 import type { RunningRun } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
-import { workflowErrorOf } from './stuck-workflow.js';
+import { NO_WORKFLOW_ERROR, workflowNoteOf } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';
 
 /** Makes the function with which the reconciler brings a running saga and its row together. */
@@ -21,9 +22,10 @@ export function createRunningSync<Input>(
     step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');
 
   return async (saga, workflowId, run) => {
-    const lastError = await workflowErrorOf(client, workflowId, run);
-    if (lastError !== (saga.stepNotes?.[WORKFLOW_NOTE]?.lastError ?? '')) {
-      const notes = { [WORKFLOW_NOTE]: { lastError } };
+    const before = { ...NO_WORKFLOW_ERROR, ...saga.stepNotes?.[WORKFLOW_NOTE] };
+    const note = await workflowNoteOf(client, workflowId, run, before);
+    if (!isDeepStrictEqual(note, before)) {
+      const notes = { [WORKFLOW_NOTE]: note };
       await store.writeNotes([{ tenant: saga.tenant, id: saga.id, notes }]);
     }
 

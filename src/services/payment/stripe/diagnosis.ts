@@ -3,7 +3,7 @@ import Stripe from 'stripe';
 import type { Finding } from '../adapter/provider.js';
 import { ifOffered } from './lists.js';
 
-/** Stripe checks the permission before it looks for the object, so a write to this ID only tests the key. */
+/** A write to this ID moves no money. It finds a missing permission only if Stripe checks that before the object. */
 const NO_PAYMENT = 'pi_order_saga_permission_check';
 
 export async function diagnose(
@@ -42,7 +42,7 @@ export async function diagnose(
       'write access to Refunds, which Stripe may list as "Charges and Refunds"',
       refunds.create({ payment_intent: NO_PAYMENT }),
     ),
-    permission('disputes', 'read access to Disputes', disputes.list({ limit: 1 })),
+    permission('disputes', 'read access to Payment Disputes', disputes.list({ limit: 1 })),
     permission('events', 'read access to Events', events.list({ limit: 1 })),
   ]);
   return findings.flat();

@@ -1,0 +1,61 @@
+/** Finds the refunds that an operator still owes, by the rule of `audit`. */
+import type pg from 'pg';
+import type { Resolved } from '../../domain/resolved.js';
+import { unpaidResolvesOf } from '../../domain/unpaid-resolves.js';
+import { createOrderPeriods } from '../../orders/store/order-periods.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { toOwnRefund } from '../../orders/store/refund-rows.js';
+import { createRefundStore } from '../../orders/store/refunds.js';
+import { limitsOf } from '../../platform/config.js';
+import type { Config } from '../../platform/config.js';
+import { amountsOfLedger, readLedger } from '../explain/evidence.js';
+import { check, ok, warn } from './check.js';
+import type { Check } from './check.js';
+import { readOrders } from './orders-database.js';
+
+/** An operator may have paid in a way that the provider never shows, so the warning must end by itself. */
+const DAYS = 30;
+
+/** As many as fit on a screen. */
+const MAX_NAMED = 20;
+
+/** There is no line without DATABASE_URL, which other checks report. */
+export async function unpaidResolveChecks(config: Config): Promise<readonly Check[]> {
+  if (config.databaseUrl === undefined) return [];
+  const found = await check('resolves', 'See "schema of orders".', async () => {
+    const ids = await readOrders(config, (_reader, pool) => owingOrders(config, pool));
+    if (ids.length === 0) return ok(`none of the last ${DAYS} days lacks its refund`);
+    const more =
+      ids.length > MAX_NAMED ? `, and ${ids.length - MAX_NAMED} more that "audit" lists` : '';
+    return warn(
+      `resolved through the provider, which shows no refund: ${ids.slice(0, MAX_NAMED).join(', ')}${more}`,
+      'Ask the operator whether they have paid. See who, and what is owed: npx order-saga status <order> --operator',
+    );
+  });
+  return [found];
+}
+
+async function owingOrders(config: Config, pool: pg.Pool): Promise<readonly string[]> {
+  const since = new Date(Date.now() - DAYS * 86_400_000);
+  const isRecent = ({ resolve }: Resolved): boolean => new Date(resolve?.at ?? 0) >= since;
+  const resolved = await createOrderPeriods(pool, limitsOf(config)).resolvedSince(since);
+  const owing = resolved.filter(({ unpaidResolves }) => unpaidResolves.some(isRecent));
+  const isPaid = await Promise.all(owing.map((order) => isPaidByLedger(config, pool, order)));
+  return owing.filter((_, index) => !isPaid[index]).map(({ id }) => id);
+}
+
+/** Without the capability `changes`, an order has no view, and only the service's ledger can show the refund. */
+async function isPaidByLedger(
+  { payment }: Config,
+  pool: pg.Pool,
+  order: OrderRow,
+): Promise<boolean> {
+  if (order.payment !== null) return false;
+  const { id, tenant } = order;
+  const ledger = await readLedger({ ...payment, tenant }, id).catch(() => undefined);
+  if (ledger === undefined) return false;
+  const own = (await createRefundStore(pool).ofOrder(tenant, id)).map(toOwnRefund);
+  return (
+    unpaidResolvesOf(order, own, null, amountsOfLedger({ ledger, calls: undefined })).length === 0
+  );
+}

@@ -1,0 +1,21 @@
+import { amountDisputed } from './dispute.js';
+import { totalOf } from './money-facts.js';
+import type { PaymentView } from './payment-contract.js';
+
+/** What the provider holds of one payment, in minor units. */
+export interface Amounts {
+  readonly charged: number;
+  /** The refunds that have succeeded. */
+  readonly refunded: number;
+  /** What an open or lost dispute has taken back. */
+  readonly disputed: number;
+}
+
+export const netOf = ({ charged, refunded, disputed }: Amounts): number =>
+  charged - refunded - disputed;
+
+export const amountsOfView = (view: PaymentView): Amounts => ({
+  charged: view.amountCharged,
+  refunded: totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded')),
+  disputed: amountDisputed(view.dispute),
+});

@@ -1,0 +1,64 @@
+/** Lists an order's resolves of money in one form, whatever each has resolved. */
+import { dashboardRefundsLike, isLive, refundUnder } from './money-facts.js';
+import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
+import type { ReportedRefund } from './payment-contract.js';
+import { coversOf } from './resolve-covers.js';
+import type { Cover } from './resolve-covers.js';
+
+export interface DatedOrder extends OrderFacts {
+  readonly createdAt: Date;
+}
+
+export interface Resolved extends Cover {
+  /** Such as "the refund REF-…". */
+  readonly name: string;
+  /** When the refund or the order was requested. */
+  readonly requestedAt: Date;
+  /** The provider's refunds that our own call has made, or that may have replaced it. */
+  readonly related: readonly ReportedRefund[];
+  /** Whether a later refund at the provider may repeat its money. */
+  readonly isRepeatable: boolean;
+  /** False if it was stored after the call had ended. */
+  readonly hasCall: boolean;
+}
+
+export function resolvedOf(
+  order: DatedOrder,
+  own: readonly OwnRefund[],
+  record: PaymentRecord | null,
+): Resolved[] {
+  const covers = coversOf(order, own, record);
+  const ofRefund = (refund: OwnRefund): Resolved[] => {
+    const cover = covers.refunds.get(refund.id);
+    if (cover === undefined) return [];
+    const related = [
+      refundUnder(refund.key, record?.view) ?? [],
+      dashboardRefundsLike(refund, record),
+    ].flat();
+    return [
+      {
+        ...cover,
+        name: `the refund ${refund.id}`,
+        requestedAt: refund.createdAt,
+        related,
+        isRepeatable: isLive(refund),
+        hasCall: true,
+      },
+    ];
+  };
+  const ofPayment = (cover: Cover, hasCall: boolean): Resolved => ({
+    ...cover,
+    name: 'the payment',
+    requestedAt: order.createdAt,
+    related: hasCall
+      ? (record?.view.providerRefunds ?? []).filter(({ refundKey }) => refundKey === null)
+      : [],
+    isRepeatable: cover.byOperator > 0,
+    hasCall,
+  });
+  return [
+    ...own.flatMap(ofRefund),
+    ...(covers.compensation ? [ofPayment(covers.compensation, true)] : []),
+    ...covers.settlements.map((one) => ofPayment(one, false)),
+  ];
+}

@@ -1,0 +1,57 @@
+/** Finds the resolves through the provider that nobody has paid there. The order counts their money as returned. */
+import { rulesOutRefunds } from './dispute.js';
+import { dashboardRefundsSince, isLive, totalOf } from './money-facts.js';
+import type { OwnRefund, PaymentRecord } from './money-facts.js';
+import type { PaymentView } from './payment-contract.js';
+import { amountsOfView, netOf } from './provider-amounts.js';
+import type { Amounts } from './provider-amounts.js';
+import { sameIn, totalByOperator } from './resolve-covers.js';
+import { termsOf } from './resolve-terms.js';
+import { resolvedOf } from './resolved.js';
+import type { DatedOrder, Resolved } from './resolved.js';
+
+/** @param withoutView what the provider holds, if `record` is null. By default, only the order's own calls have refunded. */
+export function unpaidResolvesOf(
+  order: DatedOrder,
+  own: readonly OwnRefund[],
+  record: PaymentRecord | null,
+  withoutView: Amounts = {
+    charged: order.input.amountMinor,
+    refunded: refundedByCalls(own),
+    disputed: 0,
+  },
+): readonly Resolved[] {
+  const all = resolvedOf(order, own, record);
+  const due = all.filter(isDue);
+  const atProvider = record ? amountsOfView(record.view) : withoutView;
+  const refunded = record
+    ? unlinkedRefunds(record, all)
+    : atProvider.refunded - refundedByCalls(own);
+  // A resolve's amount already leaves out a dispute that it knew of.
+  const disputed = due.some(wasDisputed) ? 0 : atProvider.disputed;
+  return netOf(atProvider) <= 0 || refunded + disputed >= totalByOperator(due) ? [] : due;
+}
+
+/** A resolve without terms does not say which way its money goes. */
+function isDue({ resolve, byOperator, isRepeatable }: Resolved): boolean {
+  const terms = termsOf(resolve);
+  return terms !== undefined && !terms.paidOutside && isRepeatable && byOperator > 0;
+}
+
+const viewOf = ({ resolve }: Resolved): PaymentView | null => termsOf(resolve)?.view ?? null;
+
+export const wasDisputed = (one: Resolved): boolean => rulesOutRefunds(viewOf(one)?.dispute);
+
+const refundedByCalls = (own: readonly OwnRefund[]): number =>
+  totalOf(own.filter((one) => isLive(one) && one.state === 'done'));
+
+/** Adds up the refunds that may be an operator's payment, although no resolve is linked with them. */
+function unlinkedRefunds(record: PaymentRecord, all: readonly Resolved[]): number {
+  const candidates = all
+    .filter(isDue)
+    .flatMap((due) =>
+      dashboardRefundsSince(record, due.requestedAt).filter((one) => !sameIn(viewOf(due), one)),
+    )
+    .filter((one) => isLive(one) && !all.some(({ linked }) => linked === one));
+  return totalOf([...new Set(candidates)]);
+}

@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { temporaryFolder } from '../../hammer/cleanup.js';
+import type * as Client from '../../src/client/index.js';
+import type { OrderDocument } from '../../src/orders/documents.js';
+import { command } from '../cli/command.js';
+import { startBrowser } from '../console/browser.js';
+import { changedBuild } from '../faults/changed-build.js';
+import { built } from '../support/build.js';
+import { ended, held } from '../support/money.js';
+import { execute } from '../support/process.js';
+import { startStack, stopStack } from '../support/stack.js';
+import type { RunningStack } from '../support/stack.js';
+import { until } from '../support/until.js';
+import {
+  BUILD_TIMEOUT_MS,
+  CLIENT_RELEASES,
+  LIBRARY_RELEASES,
+  releasedBuild,
+} from './upgrade/released-build.js';
+
+const ERROR = /Cannot read properties of undefined \(reading 'trim'\)/;
+
+describe('an order that a bug has stopped, with encrypted failures,', () => {
+  let stack: RunningStack;
+  let id: string;
+  let otherId: string;
+
+  const url = () => `http://127.0.0.1:${stack.env['PORT']!}`;
+  const env = () => ({ DATA_DIR: stack.env['DATA_DIR']!, PATH: process.env['PATH'] });
+  const read = async (orderId: string) =>
+    (await stack.get(`/orders/${orderId}`)).json as OrderDocument;
+
+  /** Dates the first failure back, in place of waiting for over a minute. */
+  async function placeStopped(): Promise<string> {
+    const { json } = await stack.post(
+      { userId: 'ada', amount: 1_000 },
+      { headers: { prefer: 'respond-async' } },
+    );
+    const orderId = String(json['orderId']);
+    await until(async () => {
+      await stack.ordersPool.query(
+        `update orders set step_notes = jsonb_set(step_notes, '{#workflow,startedAt}', '"2020-01-01T00:00:00Z"') where order_id = $1`,
+        [orderId],
+      );
+      return (await read(orderId)).workflowError !== undefined;
+    });
+    return orderId;
+  }
+
+  before(async function () {
+    this.timeout(BUILD_TIMEOUT_MS);
+    await Promise.all([built(), ...LIBRARY_RELEASES.map(releasedBuild)]);
+    const settings = {
+      SPLIT_ROLES: 'off',
+      RECONCILE_INTERVAL_SECONDS: '1',
+      PAYLOAD_ENCRYPTION_KEYS: `a:${randomBytes(32).toString('base64')}`,
+    };
+    stack = await startStack(
+      settings,
+      await changedBuild({ folder: temporaryFolder('bug') }, 'broken'),
+    );
+    [id, otherId] = await Promise.all([placeStopped(), placeStopped()]);
+  });
+  after(stopStack);
+
+  it('needs an operator, and shows its error in the CLI', async () => {
+    const printed = async (...args: string[]) => (await command(env(), args)).out;
+
+    assert.deepEqual((await read(id)).attention, ['overdue']);
+    assert.match(await printed('status', id), ERROR);
+    assert.match(await printed('explain', id), ERROR);
+    assert.match(await printed('list', '--operator'), new RegExp(`${id}.*overdue`));
+    assert.match(await printed('doctor'), /some need an operator: 2 overdue/);
+  });
+
+  it('shows its error in the console', async () => {
+    const browser = await startBrowser();
+    try {
+      const page = await browser.newPage();
+      await page.goto(url());
+      await page.getByRole('link', { name: id.slice(-8) }).click();
+
+      assert.match(await page.locator('.card.stuck').innerText(), ERROR);
+    } finally {
+      await browser.close();
+    }
+  });
+
+  for (const release of LIBRARY_RELEASES) {
+    it(`is read by the CLI and any client of ${release.commit}`, async () => {
+      const dist = join(await releasedBuild(release), 'dist');
+      const { stdout } = await execute(
+        process.execPath,
+        [join(dist, 'cli/main.js'), 'status', id],
+        { env: env() },
+      );
+      assert.match(stdout, /processing/);
+      if (!CLIENT_RELEASES.includes(release)) return;
+
+      const { OrderSaga } = (await import(
+        pathToFileURL(join(dist, 'client/index.js')).href
+      )) as typeof Client;
+      const order = await new OrderSaga({ url: url(), token: 'demo-token' }).orders.get(id);
+      assert.deepEqual(order.attention, ['overdue']);
+    });
+  }
+
+  it('is refunded after a cancel, and a redaction erases its error', async () => {
+    await stack.send(`/orders/${otherId}/cancel`);
+
+    assert.equal(await ended(stack, otherId), 'cancelled');
+    assert.deepEqual(await held(stack, otherId), { money: 0, reservations: 0 });
+    await stack.send(`/orders/${otherId}/redact`);
+    const { rows } = await stack.ordersPool.query('select * from orders where order_id = $1', [
+      otherId,
+    ]);
+    assert.doesNotMatch(JSON.stringify(rows), ERROR);
+  });
+
+  it('is confirmed after the fix', async () => {
+    const fresh = await placeStopped();
+
+    await stack.upgrade();
+
+    assert.equal(await ended(stack, fresh), 'confirmed');
+    const { attention, workflowError } = await read(fresh);
+    assert.deepEqual([attention, workflowError], [[], undefined]);
+  });
+});
