@@ -35,10 +35,14 @@ export const isScratchFile = (path) => /(?:(?:^|[\\/])[.#][^\\/]*|~)$/.test(path
 
 /** Lists the files of `src`, as paths from there. */
 export function sourceFiles(folder = '') {
-  return readdirSync(join(ROOT, 'src', folder), { withFileTypes: true })
+  const path = `${ROOT}src${sep}${folder}`;
+  // A trailing separator finds a link only if it leads to a folder.
+  const isFolder = (entry) =>
+    entry.isDirectory() || (entry.isSymbolicLink() && existsSync(path + entry.name + sep));
+  return readdirSync(path, { withFileTypes: true })
     .filter(({ name }) => !isScratchFile(name))
     .flatMap((entry) =>
-      entry.isDirectory() ? sourceFiles(folder + entry.name + sep) : folder + entry.name,
+      isFolder(entry) ? sourceFiles(folder + entry.name + sep) : folder + entry.name,
     );
 }
 

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 
 /** Warns of a `.env` that the command line does not name. Compose reads that file by itself, so users expect the same here. */
@@ -11,6 +11,6 @@ export function unreadEnvFileWarning(
     (arg) => resolve(folder, arg.replace(/^--env-file[\w-]*=/, '')) === file,
   );
   // A Python environment may have that name too.
-  if (isPassed || !statSync(file, { throwIfNoEntry: false })?.isFile()) return undefined;
+  if (isPassed || !existsSync(file) || !statSync(file).isFile()) return undefined;
   return '.env is not read. To use it, pass --env-file .env, as in: npm start -- --env-file .env';
 }

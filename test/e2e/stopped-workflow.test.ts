@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { temporaryFolder } from '../../hammer/cleanup.js';
 import type * as Client from '../../src/client/index.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
+import { WAKE_SIGNAL } from '../../src/saga/common/index.js';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../console/browser.js';
 import { changedBuild } from '../faults/changed-build.js';
@@ -26,7 +27,6 @@ const ERROR = /Cannot read properties of undefined \(reading 'trim'\)/;
 describe('an order that a bug has stopped, with encrypted failures,', () => {
   let stack: RunningStack;
   let id: string;
-  let otherId: string;
 
   const url = () => `http://127.0.0.1:${stack.env['PORT']!}`;
   const env = () => ({ DATA_DIR: stack.env['DATA_DIR']!, PATH: process.env['PATH'] });
@@ -62,7 +62,7 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
       settings,
       await changedBuild({ folder: temporaryFolder('bug') }, 'broken'),
     );
-    [id, otherId] = await Promise.all([placeStopped(), placeStopped()]);
+    id = await placeStopped();
   });
   after(stopStack);
 
@@ -73,7 +73,7 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
     assert.match(await printed('status', id), ERROR);
     assert.match(await printed('explain', id), ERROR);
     assert.match(await printed('list', '--operator'), new RegExp(`${id}.*overdue`));
-    assert.match(await printed('doctor'), /some need an operator: 2 overdue/);
+    assert.match(await printed('doctor'), /some need an operator: 1 overdue/);
   });
 
   it('shows its error in the console', async () => {
@@ -108,8 +108,17 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
     });
   }
 
-  it('is refunded after a cancel, and a redaction erases its error', async () => {
+  it('is refunded after a cancel despite frequent wakes, and a redaction erases its error', async () => {
+    const otherId = await placeStopped();
+    const handle = stack.temporal.workflow.getHandle((await read(otherId)).sagaId);
+    const wakeUntil = (isDone: () => Promise<boolean>) =>
+      until(() => handle.signal(WAKE_SIGNAL).then(isDone, isDone));
+    await wakeUntil(
+      async () => ((await handle.describe()).raw.pendingWorkflowTask?.attempt ?? 0) <= 2,
+    );
+
     await stack.send(`/orders/${otherId}/cancel`);
+    await wakeUntil(async () => (await read(otherId)).status !== 'processing');
 
     assert.equal(await ended(stack, otherId), 'cancelled');
     assert.deepEqual(await held(stack, otherId), { money: 0, reservations: 0 });

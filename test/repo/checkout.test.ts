@@ -49,6 +49,14 @@ describe('a built checkout', () => {
     assert.equal((await run('npm run build')).exitCode, 0);
   });
 
+  it('builds a folder that is linked into src', async () => {
+    await symlink('util', join(cwd, 'src/shop'));
+
+    await run('npm run build');
+
+    assert.ok((await readdir(join(cwd, 'dist/shop'))).includes('within.js'));
+  });
+
   it('runs a start script without the development tools, or names the install', async () => {
     await rm(join(cwd, 'node_modules/tsx'));
     assert.match((await run('npm run start:api -- --help')).stdout, /Usage/);

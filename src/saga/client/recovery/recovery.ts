@@ -3,6 +3,7 @@ import {
   confirmedOutcome,
   isFinal,
   repairWorkflowId,
+  WORKFLOW_NOTE,
 } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome } from '../../common/index.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
@@ -77,7 +78,12 @@ export function createRecovery<Input>(
       return isOverruled ? repair(saga, found.memo) : 'saved';
     }
     const mustCompensate = saga.cancelRequestedAt !== null || saga.decision === 'undo';
-    if (found.hasLostActivity || (mustCompensate && (await isStuck(client, workflowId, found)))) {
+    // Frequent wakes keep a failing task's attempts low, but the note says how long it has failed.
+    const maxAttempts = saga.stepNotes?.[WORKFLOW_NOTE]?.state === 'stuck' ? 1 : undefined;
+    if (
+      found.hasLostActivity ||
+      (mustCompensate && (await isStuck(client, workflowId, found, maxAttempts)))
+    ) {
       if (!(await terminate(client, workflowId, found.runId))) return 'running';
       return follow(saga, { ...found, kind: 'closed-without-result' });
     }
