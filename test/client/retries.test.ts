@@ -138,7 +138,10 @@ describe('the client’s writes', () => {
 
     await assert.rejects(hanging.shop.orders.place(BODY, { ...KEY, timeoutMs: 50 }), UNKNOWN);
     await assert.rejects(failing.shop.orders.place(BODY, { ...KEY, maxRetries: 1 }), UNKNOWN);
-    assert.equal(failing.received.length, 2);
+    assert.deepEqual(
+      failing.received.map(({ url }) => url),
+      ['/orders', '/orders', '/orders?q=k-1'],
+    );
   });
 
   it('give up on an abort, during a request or between two', async () => {
