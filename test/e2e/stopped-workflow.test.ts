@@ -111,11 +111,15 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
   it('is refunded after a cancel despite frequent wakes, and a redaction erases its error', async () => {
     const otherId = await placeStopped();
     const handle = stack.temporal.workflow.getHandle((await read(otherId)).sagaId);
+    // The handle's own `describe` would need the key for the memo.
+    const describeRun = () =>
+      stack.temporal.workflowService.describeWorkflowExecution({
+        namespace: stack.temporal.options.namespace,
+        execution: { workflowId: handle.workflowId },
+      });
     const wakeUntil = (isDone: () => Promise<boolean>) =>
       until(() => handle.signal(WAKE_SIGNAL).then(isDone, isDone));
-    await wakeUntil(
-      async () => ((await handle.describe()).raw.pendingWorkflowTask?.attempt ?? 0) <= 2,
-    );
+    await wakeUntil(async () => ((await describeRun()).pendingWorkflowTask?.attempt ?? 0) <= 2);
 
     await stack.send(`/orders/${otherId}/cancel`);
     await wakeUntil(async () => (await read(otherId)).status !== 'processing');
