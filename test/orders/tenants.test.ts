@@ -216,6 +216,7 @@ const INTRUSIONS: {
 const OF_ALL_TENANTS = [
   'readOfAnyTenant',
   'byIdsOfAnyTenant',
+  'resolvedSince',
   'feedPosition',
   'withRefunds',
   'needingAttention',
@@ -350,6 +351,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.claims.take({ ...request, tenant: OWNER }, ORDER_OF_INTRUDER, writes, isFree);
     await stores.orders.readOfAnyTenant('');
     await stores.periods.byIdsOfAnyTenant([]);
+    await stores.periods.resolvedSince(new Date());
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.takeWaiting(1, 1);
     await stores.sagas.suspectWaiting(1, 1, 1);
