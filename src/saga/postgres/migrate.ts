@@ -163,12 +163,12 @@ class Migrator extends Postgrator {
     } catch (cause) {
       const version = /MD5 checksum failed for migration \[(\d+)\]/.exec(reasonOf(cause))?.[1];
       if (version === undefined) throw cause;
-      const { folder, table } = this.#source;
+      const { folder, table: versions } = this.#source;
       throw new Error(
         `Migration ${version} in ${fileURLToPath(folder)} differs from the one that has run (MD5 checksum failed). ` +
           'Restore the file as it ran, and put the change into a new migration. ' +
           'If your own migration has run under a number that a release now uses, give its file a free number from 9000, and record that, as in: ' +
-          `update ${table} set version = 9000 where version = ${version}`,
+          `update ${versions} set version = 9000 where version = ${version}`,
         { cause },
       );
     }
