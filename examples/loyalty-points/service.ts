@@ -2,8 +2,8 @@
  * Awards loyalty points once per key, and revokes them once. Its ledger is a file, so run only one process. A real
  * service needs a database with a primary key.
  *
- * It works as ORDER_STEPS=points=http://127.0.0.1:3003/awards. It also serves the step of
- * docs/change-the-workflow.md#add-a-step, which sends `points` and compensates at /revocations.
+ * It works as ORDER_STEPS=points=http://127.0.0.1:3003/awards. It also serves the two steps of
+ * docs/change-the-workflow.md#add-a-step: one sends `points` and compensates at /revocations, and one activates the award.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,7 +11,7 @@ import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 
 interface Entry {
-  readonly kind: 'award' | 'reject' | 'revoke' | 'void';
+  readonly kind: 'award' | 'activate' | 'reject' | 'revoke' | 'void';
   readonly awardKey: string;
   readonly orderId: string;
   readonly userId?: string | null;
@@ -35,6 +35,11 @@ interface Award {
   readonly points: number;
 }
 
+interface Activation {
+  readonly orderId: string;
+  readonly awardId: string;
+}
+
 interface Revocation {
   readonly orderId: string;
   readonly awardKey: string;
@@ -48,7 +53,7 @@ const {
   POINTS_PORT = '3003',
 } = process.env;
 
-const POST_PATHS = ['/awards', '/awards/compensations', '/revocations'];
+const POST_PATHS = ['/awards', '/awards/compensations', '/activations', '/revocations'];
 
 const entries = (existsSync(POINTS_LEDGER) ? readFileSync(POINTS_LEDGER, 'utf8') : '')
   .split('\n')
@@ -57,6 +62,9 @@ const entries = (existsSync(POINTS_LEDGER) ? readFileSync(POINTS_LEDGER, 'utf8')
 
 const find = (kind: Entry['kind'], awardKey: string): Entry | undefined =>
   entries.find((entry) => entry.kind === kind && entry.awardKey === awardKey);
+
+/** This service's own ID of an award is its line in the ledger. A repeated call gets the same one. */
+const idOf = (awarded: Entry): string => `award-${entries.indexOf(awarded) + 1}`;
 
 const problem = (status: number, slug: string): Reply => [
   status,
@@ -96,8 +104,20 @@ function award(awardKey: string, { orderId, points }: Award): Reply {
   if (earlier && (earlier.orderId !== orderId || earlier.points !== points)) {
     return problem(409, 'idempotency-key-reused');
   }
-  if (!earlier) write({ kind: 'award', awardKey, orderId, points });
-  return [201, { awardKey, orderId, points }];
+  const awarded = earlier ?? { kind: 'award', awardKey, orderId, points };
+  if (!earlier) write(awarded);
+  return [201, { awardKey, awardId: idOf(awarded), orderId, points }];
+}
+
+/** Lets the customer spend an award. A revocation reverses that too, and blocks a late activation. */
+function activate(activationKey: string, { orderId, awardId }: Activation): Reply {
+  const awarded = entries.find(
+    (entry) => entry.kind === 'award' && entry.orderId === orderId && idOf(entry) === awardId,
+  );
+  if (!awarded) return problem(400, 'validation-failed');
+  if (find('revoke', awarded.awardKey)) return problem(409, 'award-voided');
+  if (!find('activate', awarded.awardKey)) write({ ...awarded, kind: 'activate' });
+  return [201, { activationKey }];
 }
 
 function revoke(
@@ -130,6 +150,7 @@ async function route(request: IncomingMessage): Promise<Reply> {
   const body = await json(request).catch(() => undefined);
   if (typeof body !== 'object' || body === null) return problem(400, 'malformed-json');
   if (pathname === '/awards/compensations') return compensate(key, body as Compensation);
+  if (pathname === '/activations') return activate(key, body as Activation);
   if (pathname === '/revocations') return revoke(key, body as Revocation, 'revoked');
   return 'points' in body ? award(key, body as Award) : awardForOrder(key, body as Order);
 }

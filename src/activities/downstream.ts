@@ -26,6 +26,7 @@ import type { Body, ServiceResponse } from '../platform/downstream/response.js';
 import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
+import { reasonOf } from '../util/reason-of.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {
@@ -57,24 +58,33 @@ type SuccessCheck =
       readonly flawOf: (response: ServiceResponse) => string | undefined;
     };
 
-/**
- * Makes a forward call.
- *
- * @param call `isPending` checks the body of a 202. `rejections` maps the service's
- *   problem types to failure types. `olderBody` is sent to a service that rejects `body` as malformed, as the payment
- *   service of 0.1.0 does with a `description`. `waitFields` are details that a 202 reports only for the wait.
- */
+interface StepPost<Result> extends KeyedPost {
+  /**
+   * Picks the fields that the workflow gets from a success. They must be JSON, and they enter the history.
+   * Throw if a needed field is missing: the outcome is then unknown, and the call is repeated under its key.
+   */
+  readonly result?: (body: Body) => Result;
+  /** Checks the body of a 202. */
+  readonly isPending?: (body: Body) => boolean;
+  /** The body for a service that rejects `body` as malformed, as the payment service of 0.1.0 does with a `description`. */
+  readonly olderBody?: Body | undefined;
+  /** The details that a 202 reports only for the wait. */
+  readonly waitFields?: readonly string[];
+  /** Maps the service's problem types to failure types. */
+  readonly rejections?: Readonly<Record<string, string>>;
+}
+
+/** Makes a forward call. It returns the step's `details`, and the fields of `result` or else the contract's facts. */
+export function postStep<Result extends object = Facts>(
+  service: PacedService,
+  attempt: StepAttempt,
+  call: StepPost<Result> & SuccessCheck,
+): Promise<NoInfer<Result> | Pending>;
 export async function postStep(
   service: PacedService,
   attempt: StepAttempt,
-  call: KeyedPost &
-    SuccessCheck & {
-      readonly isPending?: (body: Body) => boolean;
-      readonly olderBody?: Body | undefined;
-      readonly waitFields?: readonly string[];
-      readonly rejections?: Readonly<Record<string, string>>;
-    },
-): Promise<Facts | Pending> {
+  call: StepPost<object> & SuccessCheck,
+): Promise<object> {
   const response = await post(service, call, attempt);
   const { body = {} } = response;
   // Details are merged, so only a null takes the place of an earlier one.
@@ -85,7 +95,17 @@ export async function postStep(
   });
   const isSuccess = response.status < 300;
   const flaw = isSuccess ? flawOfSuccess(response, call) : undefined;
-  if (isSuccess && flaw === undefined) return reported();
+  if (isSuccess && flaw === undefined) {
+    if (call.result === undefined) return reported();
+    const details = Object.entries(reported()).filter(([name]) =>
+      attempt.detailFields?.includes(name),
+    );
+    try {
+      return { ...Object.fromEntries(details), ...fieldsOf(call.result(body)) };
+    } catch (error) {
+      throw unknownOutcome(call, response, attempt, reasonOf(error));
+    }
+  }
   if (isAccepted(response) && call.isPending?.(body))
     return pending(reportedIn(body, call, attempt));
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt, flaw);
@@ -110,6 +130,12 @@ export async function postStep(
     nonRetryable: true,
     category: 'BENIGN',
   });
+}
+
+/** Rejects what would lose its value as a step's result, such as a promise, a list or a string. */
+function fieldsOf(result: object): object {
+  if (Object.prototype.toString.call(result) === '[object Object]') return result;
+  throw new TypeError('`result` must return an object with fields, and cannot be async');
 }
 
 function flawOfSuccess(

@@ -11,6 +11,7 @@ import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../dom
 import type { Order } from '../domain/order.js';
 import { defineSaga, stepKeys } from '../saga/model/index.js';
 import type { StepLabels, StepRecord } from '../saga/model/index.js';
+import type { Saga, TypedSaga } from '../saga/workflow/index.js';
 
 const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amountMinor, currency);
 
@@ -84,6 +85,20 @@ export const orderSaga = defineSaga<Order, Activities>()({
   atStake: ({ amountMinor, currency }) => ({ amountAtRiskMinor: amountMinor, currency }),
   describe: sagaMoneyStatement,
 });
+
+type Steps =
+  typeof orderSaga extends TypedSaga<Order, Activities, infer Declared> ? Declared : never;
+
+/**
+ * The saga as `placeOrder` sees it. An order skips each step that was added after its start, so every step is typed
+ * like one with `when`: its result may be undefined.
+ */
+export type OrderSaga = Saga<
+  Activities,
+  { [Name in keyof Steps]: Steps[Name] & { readonly when: unknown } },
+  unknown,
+  undefined
+>;
 
 export type StepName = keyof (typeof orderSaga)['steps'];
 

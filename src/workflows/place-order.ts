@@ -2,6 +2,7 @@ import type { Order } from '../domain/order.js';
 import { openSaga } from '../saga/workflow/index.js';
 import type { SagaOutcome, SagaStart } from '../saga/workflow/index.js';
 import { keyOf, orderSaga } from './order-saga.js';
+import type { OrderSaga } from './order-saga.js';
 
 /**
  * Charges, then reserves. Each step is one activity with its own idempotency key.
@@ -10,7 +11,7 @@ import { keyOf, orderSaga } from './order-saga.js';
 export async function placeOrder(start: SagaStart<Order>): Promise<SagaOutcome> {
   const { items, ...charge } = start.input;
   const { orderId } = charge;
-  const saga = openSaga(orderSaga, start);
+  const saga: OrderSaga = openSaga(orderSaga, start);
   try {
     await saga.step('check', (name) => ({ orderId, name })); // each of ORDER_CHECKS
     await saga.step('payment', charge); // chargePayment; waits for 3-D Secure

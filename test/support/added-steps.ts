@@ -1,15 +1,17 @@
 /** Lets the tests of payment and inventory pass with further steps in the workflow. */
+import { createActivities } from '../../src/activities/index.js';
 import type { Activities } from '../../src/activities/index.js';
 import { declaredNameOf } from '../../src/domain/added-steps.js';
 import { stepOf } from '../../src/saga/model/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
-import { startServer } from './local-server.js';
+import { startStandIn } from './stand-in.js';
+import type { Respond } from './stand-in.js';
 
 /**
- * List the service of each step that you add, by the name that `service(…)` gets. Its function returns a body that both
- * the step and its compensation take for a success. The tests that start a stack call that in place of the service.
+ * List the service of each step that you add, by the name that `service(…)` gets. Its function returns a body that all its
+ * steps and compensations take for a success. In the tests, your real activities get that in place of the service's.
  */
-const SERVICES: Readonly<Record<string, (idempotencyKey: string) => object>> = {
+const SERVICES: Readonly<Record<string, Respond>> = {
   // For example, GIFTS: (key) => ({ giftKey: key, outcome: 'withdrawn' }),
 };
 
@@ -25,22 +27,35 @@ const ADDED_ACTIVITIES = Object.keys(orderSaga.steps)
 
 export const isAddedActivity = (name: string): boolean => ADDED_ACTIVITIES.includes(name);
 
-/** Adds an activity that succeeds for each added step and its compensation. */
+/** Adds the real activities of each added step, so that the workflow gets their results. They call the stand-ins. */
 export const withAddedActivities = (builtIn: Partial<Activities>): Activities =>
   ({
-    ...Object.fromEntries(ADDED_ACTIVITIES.map((name) => [name, () => Promise.resolve({})])),
+    ...Object.fromEntries(
+      ADDED_ACTIVITIES.map((name) => [name, (...args: never[]) => runAdded(name, args)]),
+    ),
     ...builtIn,
   }) as Activities;
+
+let urls: Promise<Record<string, string>> | undefined;
+
+async function runAdded(name: string, args: never[]): Promise<unknown> {
+  const env = await (urls ??= startAddedServices());
+  const activities: Record<string, (...args: never[]) => unknown> = createActivities((service) => ({
+    token: undefined,
+    get url() {
+      const url = env[`${service}_URL`];
+      if (url !== undefined) return url;
+      throw new TypeError(`List ${service} in test/support/added-steps.ts.`);
+    },
+  }));
+  return activities[name]!(...args);
+}
 
 /** @returns the variables that name their URLs. */
 export async function startAddedServices(): Promise<Record<string, string>> {
   const env: Record<string, string> = {};
-  for (const [name, bodyOf] of Object.entries(SERVICES)) {
-    const { server, url } = await startServer(({ headers }, response) => {
-      response.writeHead(201).end(JSON.stringify(bodyOf(String(headers['idempotency-key']))));
-    });
-    server.unref();
-    env[`${name}_URL`] = url;
+  for (const [name, respond] of Object.entries(SERVICES)) {
+    env[`${name}_URL`] = (await startStandIn(respond)).url;
   }
   return env;
 }
