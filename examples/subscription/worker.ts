@@ -11,9 +11,10 @@ import { subscriptionSaga } from './workflows.js';
 const taskQueue = 'subscriptions';
 export const workflowsPath = fileURLToPath(new URL('workflows.js', import.meta.url));
 
-export async function createWorker(client: Client, connection: NativeConnection) {
+export async function createWorker(client: Client, connection: NativeConnection, replaced = {}) {
   const subscriptions = bindSaga(subscriptionSaga, { client, pool, taskQueue });
   const plugins = [sagaPlugin({ sagas: [subscriptions] })];
-  const worker = await Worker.create({ connection, taskQueue, workflowsPath, activities, plugins });
+  const options = { connection, taskQueue, workflowsPath, plugins };
+  const worker = await Worker.create({ ...options, activities: { ...activities, ...replaced } });
   return { subscriptions, worker };
 }

@@ -116,16 +116,16 @@ describe('steps.md and change-the-workflow.md, pasted into a clone,', function (
     const { steps } = await readOrder();
     assert.deepEqual(
       steps.map(({ compensationState }) => compensationState),
-      ['done', 'done', 'none'],
+      ['done', 'done', 'none', 'none'],
     );
   });
 
-  it('runs the new step once for an order that is confirmed', async () => {
+  it('hands the first step’s result to the second for an order that is confirmed', async () => {
     const ledger = await run(
       soldOut.replace('points-1', 'points-2').replace('SOLD-OUT', 'DEFAULT'),
     );
 
-    assert.deepEqual(valuesOf(ledger, 'kind'), ['award']);
+    assert.deepEqual(valuesOf(ledger, 'kind'), ['award', 'activate']);
     const { status, steps } = await readOrder();
     assert.equal(status, 'confirmed');
     assert.deepEqual(
@@ -134,18 +134,32 @@ describe('steps.md and change-the-workflow.md, pasted into a clone,', function (
         ['payment', `${shell.orderId}:pay`, 'done'],
         ['points', `${shell.orderId}:points`, 'done'],
         ['inventory', `${shell.orderId}:inv`, 'done'],
+        ['activation', `${shell.orderId}:activation`, 'done'],
       ],
     );
   });
 
-  it('passes its time-skipping test', async () => {
-    const command = take(/points\.test/);
+  it('passes its time-skipping tests, which see a lost field', async () => {
+    await stop(running.at(-1)!);
+    const command = take(/points\.test/).trim();
 
-    assert.match(await run(command), /1 passing/);
+    assert.match(await run(command), /2 passing/);
+    assert.match(
+      await runWithEdit(command, 'src/activities/points.ts', 'return { awardId };', 'return {};'),
+      /1 failing/,
+    );
+  });
+
+  it('passes the linter with the guard, and has a type error without it', async () => {
+    await run('npx oxlint src/workflows src/activities test/workflows/points.test.ts');
+
+    assert.match(
+      await runWithEdit('npm run typecheck', 'src/workflows/place-order.ts', 'award?.', 'award.'),
+      /'award' is possibly 'undefined'/,
+    );
   });
 
   it('has a type error until a new field is mapped, and then stores and redacts it', async () => {
-    await stop(running.at(-1)!);
     const guide = await readFile(join(directory, 'docs/change-the-workflow.md'), 'utf8');
     const types: string[] = [];
     for (const [, file, line] of guide.matchAll(/^\| `(src\S+)`.*\| `(.*)` +\|$/gm)) {
@@ -214,7 +228,12 @@ describe('steps.md and change-the-workflow.md, pasted into a clone,', function (
         ...options,
         connection,
         workflowBundle: { codePath: join(root, 'dist/workflow-bundle.js') },
-        activities: { ...options.activities, awardPoints: call, revokePoints: call },
+        activities: {
+          ...options.activities,
+          awardPoints: call,
+          activatePoints: call,
+          revokePoints: call,
+        },
       });
       return worker.runUntil(act);
     }
@@ -266,6 +285,14 @@ describe('steps.md and change-the-workflow.md, pasted into a clone,', function (
   }
 
   const run = (block: string): Promise<string> => shell.paste(block, { cwd: directory });
+
+  /** Runs a command that may fail, and then reverts the edit. */
+  async function runWithEdit(command: string, file: string, old: string, edited: string) {
+    const path = join(directory, file);
+    const text = await readFile(path, 'utf8');
+    await writeFile(path, text.replace(old, edited));
+    return run(`${command} || true`).finally(() => writeFile(path, text));
+  }
 
   async function readOrder(): Promise<Order> {
     const url = `http://127.0.0.1:3000/orders/${shell.orderId}`;

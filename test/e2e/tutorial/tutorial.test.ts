@@ -97,12 +97,13 @@ describe('tutorial.md, pasted into an empty folder,', function () {
     await paste(/^mv /);
   });
 
-  it("skips a day's wait", async () => {
+  it("skips a day's wait and a vendor's outage, with a readable log", async () => {
     await paste(/wait\.test\.ts/);
 
     const output = await withTestServer((path) => paste(/test:wait/, { TEST_SERVER: path }));
 
-    assert.match(output, /pass 1\n.* fail 0\n/);
+    assert.match(output, /pass 2\n.* fail 0\n/);
+    assert.equal(output.match(/The vendor is down/g)?.length, 1);
     assert.deepEqual(left(), []);
   });
 });

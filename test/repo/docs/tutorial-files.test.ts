@@ -24,7 +24,8 @@ describe('the tutorial', () => {
   it('shows a line of a patch that still applies', () => {
     const patch = 'examples/loyalty-points/add-step.patch';
     const guide = readFileSync(join(ROOT, 'docs/change-the-workflow.md'), 'utf8');
-    const [, line = ''] = /^```ts\n(await saga\.step\('points'.*)$/m.exec(guide) ?? [];
+    const [, line = ''] =
+      /^```ts\n(const award = await saga\.step\('points'.*)$/m.exec(guide) ?? [];
     const text = readFileSync(join(ROOT, patch), 'utf8');
 
     assert.ok(line !== '' && text.includes(line));
@@ -38,15 +39,13 @@ describe('the tutorial', () => {
   });
 });
 
-describe('the guide to time skipping', () => {
-  it('shows the test that the patch adds', () => {
-    const [, shown = ''] = blocksOf(
-      readFileSync(join(ROOT, 'docs/change-the-workflow.md'), 'utf8'),
-      'ts',
-    );
+describe('"Change the workflow"', () => {
+  it('shows only code that the patch has', () => {
+    const unindented = (text: string) => text.replaceAll(/^\+? */gm, '');
+    const shown = blocksOf(readFileSync(join(ROOT, 'docs/change-the-workflow.md'), 'utf8'), 'ts');
     const patch = readFileSync(join(ROOT, 'examples/loyalty-points/add-step.patch'), 'utf8');
 
-    assert.match(shown, /startOrderRuns/);
-    assert.ok(patch.replaceAll(/^\+/gm, '').includes(shown));
+    assert.match(shown.join(), /result: .*startOrderRuns/s);
+    for (const block of shown) assert.ok(unindented(patch).includes(unindented(block)), block);
   });
 });
