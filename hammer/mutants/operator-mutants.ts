@@ -125,7 +125,7 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: 'src/saga/client/operator.ts',
-        find: 'await succeedsInTime(recall(row))',
+        find: 'await succeedsInTime(storeHistoryFacts(row))',
         replace: 'true',
       },
     ],

@@ -7,6 +7,7 @@ import { partialCaptureIn } from '../domain/partial-capture.js';
 import { callAtPace } from '../pacing/paced-call.js';
 import type { PacedService } from '../pacing/paced-call.js';
 import type { PacedCall } from '../pacing/streaks.js';
+import type { Service } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
 import { flawOfValue } from '../platform/downstream/details.js';
 import type { FlawOf } from '../platform/downstream/details.js';
@@ -34,15 +35,18 @@ export interface Keyed {
   readonly orderId: string;
 }
 
+/** The worker gives each service a limit. A service that a fork or a test has built by hand may have none. */
+type StepService = Service | PacedService;
+
 interface KeyedPost extends Pick<PacedCall, 'isCompensation'> {
   readonly path: string;
-  /** Sent as `Idempotency-Key`. */
+  /** The value of the `Idempotency-Key` header. */
   readonly key: string;
-  /** Must be the same bytes on every attempt, or the service treats a retry as a different request. */
+  /** The body must be the same bytes on every attempt, or the service treats a retry as a different request. */
   readonly body: Body;
-  /** What messages call it. Default: the path. */
+  /** The call's name in messages. Default: the path. */
   readonly label?: string;
-  /** By field, a stricter check of a declared detail. */
+  /** Stricter checks of declared details, by field name. */
   readonly flaws?: Readonly<Record<string, FlawOf>>;
 }
 
@@ -50,7 +54,7 @@ type SuccessCheck =
   | {
       /** Checks the body of a response that `isApplied`. */
       readonly isDone: (body: Body) => boolean;
-      /** What it checks, for the error. */
+      /** What `isDone` checks, for the error message. */
       readonly needs?: string;
     }
   | {
@@ -76,12 +80,12 @@ interface StepPost<Result> extends KeyedPost {
 
 /** Makes a forward call. It returns the step's `details`, and the fields of `result` or else the contract's facts. */
 export function postStep<Result extends object = Facts>(
-  service: PacedService,
+  service: StepService,
   attempt: StepAttempt,
   call: StepPost<Result> & SuccessCheck,
 ): Promise<NoInfer<Result> | Pending>;
 export async function postStep(
-  service: PacedService,
+  service: StepService,
   attempt: StepAttempt,
   call: StepPost<object> & SuccessCheck,
 ): Promise<object> {
@@ -152,7 +156,7 @@ function flawOfSuccess(
 
 /** Makes a compensating call. @param call `outcome` is what the service returns if this call takes effect. */
 export async function postCompensation(
-  service: PacedService,
+  service: StepService,
   attempt: StepAttempt,
   call: KeyedPost & { readonly name: string; readonly outcome: string },
 ): Promise<Facts & { outcome: string }> {
@@ -184,7 +188,7 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
 }
 
 function post(
-  service: PacedService,
+  service: StepService,
   { path, label = path, key, body, isCompensation }: KeyedPost,
   attempt: StepAttempt,
 ): Promise<ServiceResponse> {
@@ -199,6 +203,7 @@ function post(
       });
       return response;
     });
+  if (!('limit' in service)) return send();
   const customer = body['userId'];
   return callAtPace(service, attempt, { key, customer, isCompensation, label, send });
 }
@@ -209,7 +214,7 @@ const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse):
 /**
  * Makes the failure that has Temporal retry the call under the same key, because it may have taken effect.
  *
- * @param flaw of the body, if the status is 2xx.
+ * @param flaw what is wrong with the body, if the status is 2xx.
  */
 function unknownOutcome(
   call: KeyedPost,

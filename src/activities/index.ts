@@ -11,7 +11,7 @@ export type Activities = ReturnType<typeof createActivities> &
  * Makes the activities of the workflow's own steps.
  *
  * @param service reads `<NAME>_URL` and `<NAME>_TOKEN` from the configuration.
- * @param capabilities of the payment service.
+ * @param capabilities what the payment service supports.
  */
 export function createActivities(
   service: (name: string, pacing?: PacingOptions) => Service,

@@ -10,7 +10,7 @@ import type { Terminal } from './terminal.js';
 export interface Context {
   readonly env: Environment;
   readonly terminal: Terminal;
-  /** Aborted by SIGINT or SIGTERM, except for a standalone command. */
+  /** This signal is aborted by SIGINT or SIGTERM, except for a standalone command. */
   readonly interrupted: AbortSignal;
 }
 

@@ -8,7 +8,7 @@ import { withJson } from './command.js';
 import type { Run } from './command.js';
 import { EXIT_CODES_HELP } from './exit-codes.js';
 import type { ExplainOptions } from './explain/explain.js';
-import { retry, settle } from './orders/ops.js';
+import { retry, retryOrResolve } from './orders/ops.js';
 import type { RetryOptions } from './orders/ops.js';
 import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
@@ -136,7 +136,7 @@ Example:
         .argParser(parseStep),
     )
     .action((order: string, step: StepName, options: OperatorAction) =>
-      run(options, (context) => settle(context, 'resolve', order, step, options)),
+      run(options, (context) => retryOrResolve(context, 'resolve', order, step, options)),
     );
 
   addStuckRefundCommands(ops, run);

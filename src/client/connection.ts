@@ -10,10 +10,10 @@ import {
 import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
 import type { ApiResponse, CallOptions } from './types.js';
 
-/** Longer than the minute of the API's rate limit. */
+/** The default timeout is longer than the minute of the API's rate limit. */
 const DEFAULT_TIMEOUT_MS = 90_000;
 
-/** Added to the requested wait. The API limits its own waits, and returns 503 within ten seconds. */
+/** This timeout is added to the requested wait. The API limits its own waits, and returns 503 within ten seconds. */
 const RESPONSE_TIMEOUT_MS = 15_000;
 
 export const NO_JSON: ApiResponse['json'] = Object.freeze({});
@@ -29,14 +29,14 @@ export interface ClientOptions extends Omit<CallOptions, 'signal'> {
 export interface RawRequest {
   /** Default `GET`. */
   readonly method?: string | undefined;
-  /** Sent as JSON. */
+  /** The body is sent as JSON. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface Call<T> extends Pick<RawRequest, 'body'> {
-  /** Absent for a read. */
+  /** The HTTP method, which a read leaves out. */
   readonly method?: string;
   readonly path: string;
   readonly idempotencyKey?: string;

@@ -9,7 +9,7 @@ const withDefaults = <T extends object>(sent: T, defaults: Partial<T>): T => ({
 export const completeOrder = (order: Order): Order =>
   withDefaults(order, {
     attention: order.status === 'needs_attention' ? ['compensation-stuck'] : [],
-    // Such an API does not report returns. It rejects a second restock itself.
+    // An older API does not report returns. It rejects a second restock itself.
     returnable: order.status === 'confirmed' ? order.items : [],
     tenant: '',
     reference: null,

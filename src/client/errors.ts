@@ -9,7 +9,7 @@ export class OrderSagaError extends Error {
   /** If true, the request may have taken effect, or still may. Repeat it with the same key and body. */
   readonly outcomeUnknown: boolean;
   readonly idempotencyKey: string | undefined;
-  /** Set if the API has named the order. */
+  /** The order's ID, if the API has named it. */
   readonly orderId: string | undefined;
   /** The HTTP status of the last attempt, if it got a response. */
   readonly status: number | undefined;

@@ -121,7 +121,7 @@ function moneyInstruction(
   const { status, providerRefundId, failureCode, warning } = refund;
   const hasFailed = status === 'failed' || step.state === 'refused';
   if (step.state === 'done' && !hasFailed) return REFUNDED;
-  // Such a refund has a warning only while it is pending.
+  // A refund that was made at the provider has a warning only while it is pending.
   if (providerRefundId !== undefined && failureCode === null) return warning ? PENDING : REFUNDED;
   const others = refunds.filter((one) => one.refundId !== refund.refundId && isLive(one));
   const left = (order?.amount ?? Infinity) - totalOf(others);
@@ -149,7 +149,7 @@ function moneyInstruction(
 const hasWonPart = (order: OrderDocument | undefined): boolean =>
   order?.dispute?.status === 'won' && order.dispute.amount < order.amount;
 
-/** For a refund whose money a colleague may have returned in another way. */
+/** Returns the instruction for a refund whose money a colleague may have returned in another way. */
 function overlapInstruction(
   refund: RefundDocument,
   others: readonly RefundDocument[],

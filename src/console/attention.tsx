@@ -26,7 +26,7 @@ interface Case {
 }
 
 export interface Attention {
-  /** Oldest first. */
+  /** The cases, oldest first. */
   readonly cases: readonly Case[];
   readonly hasMore: boolean;
 }

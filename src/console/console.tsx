@@ -107,7 +107,7 @@ function usePlayground(): boolean | undefined {
 const root = document.getElementById('console-root');
 if (root !== null) render(<Console />, root);
 
-/** Shown if the payment service is the demo ledger, whose orders look paid. */
+/** Shows a badge if the payment service is the demo ledger, whose orders look paid. */
 function DemoBadge({ token }: { readonly token: string }) {
   const [isDemo, setDemo] = useState(false);
   useEffect(() => {

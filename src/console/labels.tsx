@@ -50,7 +50,7 @@ const TIME = new Intl.DateTimeFormat(undefined, {
   hourCycle: 'h23',
 });
 
-/** In the reader's time zone. The tooltip has UTC, for comparing with logs. */
+/** Shows a time in the reader's time zone. The tooltip has UTC, for comparing with logs. */
 export function Time({ at }: { readonly at: string }) {
   return (
     <time dateTime={at} title={at}>
@@ -59,7 +59,7 @@ export function Time({ at }: { readonly at: string }) {
   );
 }
 
-/** Always in the page, so that screen readers announce a text when it appears. */
+/** Shows an error. The element is always in the page, so that screen readers announce a text when it appears. */
 export function Failure({ text }: { readonly text: string }) {
   return (
     <p class="failure" role="alert">

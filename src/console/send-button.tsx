@@ -27,7 +27,7 @@ export function SendButton(props: SendButtonProps) {
   );
 }
 
-/** For a form: holding Enter down submits it only once. */
+/** Makes a form submit only once while Enter is held down. */
 export function pressOnce(event: KeyboardEvent): void {
   if (event.repeat && event.key === 'Enter') event.preventDefault();
 }

@@ -86,7 +86,7 @@ const unchecked = (kind: Caller['kind']): Caller => ({
   readOnly: false,
 });
 
-/** Such as "Operator ana · only shop · read-only". */
+/** Describes a caller, as in "Operator ana · only shop · read-only". */
 export function callerText({ kind, name, tenant, readOnly }: Caller): string {
   if (kind === 'tenant') return `Tenant ${name}`;
   const limits = [tenant === null ? 'all tenants' : `only ${tenant}`, readOnly && 'read-only'];

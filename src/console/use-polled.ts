@@ -27,7 +27,7 @@ export function usePolled<T>(
     (signal) => {
       async function poll(): Promise<void> {
         while (!signal.aborted) {
-          // Set before the load, so that a reload during it is not lost.
+          // The promise is set before the load, so that a reload during it is not lost.
           const woken = new Promise<void>((resolve) => (wake.current = resolve));
           const data = await loadOnce();
           await Promise.race([

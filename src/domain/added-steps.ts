@@ -13,7 +13,7 @@ export const DEFAULT_STEP_WAIT_SECONDS = 86_400;
 /** The problem type with which such a service rejects an order, and the order's cancel reason. */
 export const ORDER_REJECTED = 'order-rejected';
 
-/** Of orders and of refunds. migrations/orders/0022.do.added-steps.sql has them too. */
+/** The built-in steps of orders and of refunds. migrations/orders/0022.do.added-steps.sql has them too. */
 const BUNDLED_STEPS: readonly string[] = ['payment', 'inventory', 'capture', 'refund', 'restock'];
 
 export const isAddedStep = (name: string): boolean => !BUNDLED_STEPS.includes(name);

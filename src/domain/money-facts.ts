@@ -45,7 +45,7 @@ export interface OwnRefund {
   readonly status: RefundStatus;
   /** The state of its step `refund`. */
   readonly state: string | undefined;
-  /** Of that step. It counts only once the state is `resolved`. */
+  /** The operator's resolve of the refund step. It counts only once the state is `resolved`. */
   readonly resolve?: Intervention | undefined;
   readonly createdAt: Date;
 }
@@ -91,7 +91,10 @@ export const isDashboardRefund = ({ refundKey, isCompensation }: ReportedRefund)
 export const failureCodeOf = (reported: ReportedRefund | undefined): string | undefined =>
   reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : undefined;
 
-/** Oldest first, because a resolve is linked with the first refund that fits. A service may list them in any order. */
+/**
+ * Returns the provider's refunds, oldest first, because a resolve is linked with the first refund that fits. A service
+ * may list them in any order.
+ */
 export const providerRefundsOf = (record: PaymentRecord | null): ReportedRefund[] =>
   (record?.view.providerRefunds ?? []).toSorted(
     (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),

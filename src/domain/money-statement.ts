@@ -58,7 +58,10 @@ export function paymentWarning(
     : undefined;
 }
 
-/** Undefined unless staff have captured a part of the hold. No later change at the provider reaches such an order. */
+/**
+ * Says where the money is if staff have captured a part of the hold. No later change at the provider reaches such an
+ * order.
+ */
 function partialStatement(order: OrderMoney): string | undefined {
   const { steps, amount, amountCaptured, currency } = order;
   const state = steps.find(({ name }) => name === 'payment')?.compensationState;
@@ -68,7 +71,10 @@ function partialStatement(order: OrderMoney): string | undefined {
   return state === 'stuck' ? `${charged}, refund needs an operator` : charged;
 }
 
-/** For an order that is not confirmed. Undefined unless the provider's state differs from what the steps say. */
+/**
+ * Says where the money is, for an order that is not confirmed. Undefined unless the provider's state differs from what
+ * the steps say.
+ */
 function mirroredStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string | undefined {
   const { amount, amountPending = 0, amountKept = 0, amountSettled = 0 } = order;
   const step = order.steps.find(({ name }) => name === 'payment');

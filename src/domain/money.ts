@@ -11,7 +11,7 @@ export function formatMoney(
 ): string {
   const decimals = decimalsOf(currency);
   const fraction = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  // As text, because a division would round the largest amounts.
+  // The amount is passed as text, because a division would round the largest amounts.
   const amount = `${amountMinor}e-${decimals}` as Intl.StringNumericLiteral;
   const name = `${currency} ${String(locale)}`;
   const format =

@@ -25,7 +25,7 @@ export interface Money {
   /** What a compensated payment owes before the order's own refunds. SQL subtracts those to find `money-kept`. */
   readonly owed: number;
   readonly dispute: OrderDispute | null;
-  /** By the id of an own refund, the provider's refund that is the same money. */
+  /** Maps the id of an own refund to the provider's refund that is the same money. */
   readonly matched: ReadonlyMap<string, ReportedRefund>;
   /** The provider's other refunds, the compensation's included. */
   readonly others: readonly ReportedRefund[];

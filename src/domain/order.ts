@@ -24,7 +24,7 @@ export interface Order {
   readonly returnUrl?: string;
   /** The shop's text for the payment. Set only from level 3, because a worker of 0.1.0 would drop it. */
   readonly description?: string;
-  /** Set if the payment is only authorized at first, and captured once the items are reserved. */
+  /** With `manual`, the payment is only authorized at first, and captured once the items are reserved. */
   readonly capture?: 'manual';
   /** The names in `ORDER_CHECKS` when the order was placed. Only the workers need the URLs. */
   readonly checks?: readonly string[];

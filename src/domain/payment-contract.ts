@@ -3,7 +3,7 @@ import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { REFUND_ORIGINS, REFUND_STATUSES } from './refund.js';
 
-/** Of any length. Postgres stores no NUL and no half of a surrogate pair. */
+/** A text of any length. Postgres stores no NUL and no half of a surrogate pair. */
 export const Text = Type.String({ minLength: 1, pattern: '^[^\\0\\p{Cs}]*$' });
 export const TextOrNull = Type.Union([Text, Type.Null()]);
 const StringOrNull = Type.Union([Type.String(), Type.Null()]);

@@ -23,21 +23,21 @@ import type { ResolveTerms } from './resolve-terms.js';
 
 /** How one resolve counts. */
 export interface Cover {
-  /** Undefined if a restore has lost it. */
+  /** The operator's resolve, unless a restore has lost it. */
   readonly resolve: Intervention | undefined;
   /** What counts as returned by the operator. The rest follows the provider. */
   readonly byOperator: number;
   /** The provider's refund that is the same money. */
   readonly linked?: ReportedRefund | undefined;
-  /** Set for a refund whose money a dispute had taken back. */
+  /** The state of the dispute, if one had taken the refund's money back. */
   readonly dispute?: 'stands' | 'won';
 }
 
 export interface Covers {
-  /** By the id of an own refund. */
+  /** The covers of own refunds, by refund id. */
   readonly refunds: ReadonlyMap<string, Cover>;
   readonly compensation: Cover | undefined;
-  /** Of `money-kept`, and of failed refunds. */
+  /** The covers of the settlements of `money-kept` and of failed refunds. */
   readonly settlements: readonly Cover[];
 }
 

@@ -9,7 +9,10 @@ export interface ResolveTerms {
   readonly isStale?: true;
   /** The operator returns the money outside the provider. */
   readonly paidOutside?: true;
-  /** Beside `paidOutside`, from level 5: the operator pays only if the stuck call turns out to have made no refund. */
+  /**
+   * True if the operator pays only if the stuck call turns out to have made no refund. It comes with `paidOutside`,
+   * from level 5.
+   */
   readonly followsCall?: true;
 }
 

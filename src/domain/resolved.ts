@@ -10,7 +10,7 @@ export interface DatedOrder extends OrderFacts {
 }
 
 export interface Resolved extends Cover {
-  /** Such as "the refund REF-…". */
+  /** What was resolved, such as "the refund REF-…". */
   readonly name: string;
   /** When the refund or the order was requested. */
   readonly requestedAt: Date;

@@ -15,8 +15,8 @@ import type { ProcessName } from './stack-file.js';
 import type { OpenStack } from './stack.js';
 
 /**
- * Longer than a process's own shutdown timeout, so that it can log what delayed it. That timeout is 15 s, and for the
- * worker it also covers the running attempt.
+ * The grace period is longer than a process's own shutdown timeout, so that it can log what delayed it. That timeout is
+ * 15 s, and for the worker it also covers the running attempt.
  */
 const STOP_GRACE_MS = 30_000;
 
@@ -74,7 +74,7 @@ async function bringUpProcess(
   { config, dataDir }: StackSettings,
   { programOf, say, signal }: LaunchOptions,
 ): Promise<void> {
-  // Before the start, because an open order may fail at once.
+  // The watch begins before the start, because an open order may fail at once.
   if (entriesOf(name).includes('worker'))
     await startBugNotices(await logFile(dataDir, name), say, signal);
   const supervised = await stack.start(
@@ -103,7 +103,7 @@ function entriesOf(name: AppProcess): readonly ProcessName[] {
   return name === 'app' ? ['api', 'worker'] : [name];
 }
 
-/** Like `Promise.all`, but rejects only after all have settled, so that the shutdown sees every started process. */
+/** Waits like `Promise.all`, but rejects only after all have settled, so that the shutdown sees every started process. */
 async function allOrFirstError<T extends readonly Promise<unknown>[]>(
   promises: readonly [...T],
 ): Promise<{ -readonly [K in keyof T]: Awaited<T[K]> }> {

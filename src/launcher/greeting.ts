@@ -16,7 +16,7 @@ export interface Addresses {
   readonly inventory: string;
   readonly temporal: string;
   readonly temporalUi: string | undefined;
-  /** Without the password. */
+  /** The database's URL, without the password. */
   readonly postgres: string;
   readonly postgresFolder: string | undefined;
 }
@@ -35,7 +35,7 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
     ['Temporal', addresses.temporal],
     ['Postgres', addresses.postgres],
     ...urlWarnings(config).map((warning) => ['Warning', warning] as const),
-    // Shown only if the orders database is embedded. The other two may be embedded without it.
+    // The file is shown only if the orders database is embedded. The other two may be embedded without it.
     ['Password file', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
     ['Data', dataDir],
     ['Postgres data', addresses.postgresFolder],

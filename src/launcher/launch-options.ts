@@ -7,7 +7,7 @@ export interface LaunchOptions {
   /** The program of each process. Tests replace it. */
   readonly programOf: (name: AppProcess) => Program;
   readonly say: (line: string) => void;
-  /** Aborted when the stack is to stop. */
+  /** This signal is aborted when the stack is to stop. */
   readonly signal: AbortSignal;
   /** More dynamic configuration for the embedded Temporal server, each as `name=value`. */
   readonly temporalConfig?: readonly string[];

@@ -4,7 +4,7 @@ import { localStartTimeOf, startTimeOf } from './process/identity.js';
 
 interface Holder {
   readonly pid: number;
-  /** For releases up to 0.2.0, which neither write nor read `startTime`. */
+  /** The start time for releases up to 0.2.0, which neither write nor read `startTime`. */
   readonly started: string;
   readonly startTime?: string;
   readonly dataDir: string;

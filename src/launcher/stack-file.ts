@@ -1,7 +1,7 @@
 import { readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
-/** In shutdown order: a caller stops before the process that it calls. */
+/** The processes, in shutdown order: a caller stops before the process that it calls. */
 export const PROCESSES = ['api', 'worker', 'payment', 'inventory', 'temporal', 'postgres'] as const;
 export type ProcessName = (typeof PROCESSES)[number];
 
@@ -36,7 +36,7 @@ export async function readStack(dataDir: string): Promise<Stack | undefined> {
   }
 }
 
-/** Like `readStack`, for a path that may be relative or contain symlinks. */
+/** Reads the stack like `readStack`, for a path that may be relative or contain symlinks. */
 export async function findStack(folder: string): Promise<Stack | undefined> {
   const path = resolve(folder);
   return readStack(await realpath(path).catch(() => path));

@@ -43,7 +43,7 @@ const intervention = Type.Object({
 });
 
 export const StepSchema = Type.Object({
-  // Not an enum, so that a new step does not break generated clients.
+  // The name is not an enum, so that a new step does not break generated clients.
   name: Type.String({
     description: 'Steps are listed in the order in which they run. Later releases may add steps.',
     examples: [...STEP_NAMES, 'check#fraud', 'custom#points'],
@@ -145,7 +145,7 @@ export const OrderSchema = Type.Object({
   sagaId,
   tenant: Type.String(),
   status: oneOf(SAGA_STATUSES, '`confirmed` and `cancelled` are final.'),
-  // Not an enum, so that a new value does not break generated clients.
+  // The values are not an enum, so that a new value does not break generated clients.
   attention: Type.Array(
     Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
     {
@@ -218,7 +218,7 @@ export const OrderSchema = Type.Object({
       at: time('When a cancel was first requested.'),
       operator: Type.Optional(Type.String()),
       who: Type.Optional(Type.String()),
-      // Not an enum, so that a new value does not break generated clients.
+      // The cause is not an enum, so that a new value does not break generated clients.
       cause: Type.Optional(
         Type.String({
           description:

@@ -15,7 +15,7 @@ import type { OrderRow } from './store/order-rows.js';
 
 export interface TemporalUi {
   readonly namespace: string;
-  /** Undefined if there is no Web UI to link to. */
+  /** The URL of the Web UI, if there is one to link to. */
   readonly temporalUiUrl: string | undefined;
 }
 

@@ -82,7 +82,7 @@ const PROBLEMS = {
   },
 } satisfies Readonly<Record<string, OutcomeProblem>>;
 
-/** From response version 2. With manual capture, the items are reserved before any money is taken. */
+/** This text is used from response version 2. With manual capture, the items are reserved before any money is taken. */
 const OUT_OF_STOCK_WITH_HOLD: OutcomeProblem = {
   ...PROBLEMS['out-of-stock'],
   detail:

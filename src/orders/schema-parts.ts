@@ -11,7 +11,7 @@ type DeepReadonly<T> = unknown extends T
 /** The TypeScript type of a document that matches a schema. */
 export type DocumentOf<Schema extends TSchema> = DeepReadonly<Static<Schema>>;
 
-/** Only for a list that never grows: a generated client may throw on an unknown value. */
+/** Makes an enum. Use it only for a list that never grows: a generated client may throw on an unknown value. */
 export const oneOf = <Value extends string>(values: readonly Value[], description: string) =>
   Type.Unsafe<Value>({ type: 'string', enum: values, description });
 

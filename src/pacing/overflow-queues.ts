@@ -17,7 +17,7 @@ import type { PacingOptions, Throttle } from './throttle.js';
 /** The alerts and the dashboard find the queues by it. */
 const INFIX = '/overflow/';
 
-/** Per queue. */
+/** The number of concurrent polls per queue. */
 const POLLS = 3;
 const SLOTS = 300;
 

@@ -27,7 +27,7 @@ import type { Throttle } from './throttle.js';
 /** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */
 const PATIENCE_MS = 1_000;
 
-/** After a 429 without `Retry-After`. */
+/** The delay after a 429 without `Retry-After`. */
 const DEFAULT_DELAY_MS = 500;
 
 /** The share of an attempt's time that waiting may take. The call needs the rest. */
@@ -46,12 +46,11 @@ export interface Limit {
 }
 
 export interface PacedService extends Service {
-  /** Without it, calls are not spaced. */
-  readonly limit?: Limit;
+  readonly limit: Limit;
 }
 
 interface Call extends PacedCall {
-  /** What messages call it. */
+  /** The call's name in messages. */
   readonly label: string;
   readonly send: () => Promise<ServiceResponse>;
 }
@@ -62,11 +61,6 @@ export async function callAtPace(
   attempt: StepAttempt,
   call: Call,
 ): Promise<ServiceResponse> {
-  if (limit === undefined) {
-    const response = await call.send();
-    if (response.status !== 429) return response;
-    throw retried(attempt, messageOf(call, response), response.retryAfterMs);
-  }
   const { taskQueue, isLocal } = activityInfo();
   const { signal, canOverflow, timeoutMs = 0 } = attempt;
   const waitMs = timeoutMs * WAITING_SHARE;

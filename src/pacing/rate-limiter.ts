@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import PQueue from 'p-queue';
 
-/** In calls per second. These turns need no served call, and find out whether the service serves again. */
+/** The lowest rate, in calls per second. These turns need no served call, and find out whether the service serves again. */
 const MIN_RATE = 0.5;
 
 /** The rate rises by this much for each call that is served per 429. So it recovers fast once 429s become rare. */
@@ -17,7 +17,10 @@ const MEMORY_SECONDS = 2.5;
 /** Calls are not spaced for so few, which may be about single orders. */
 const TOLERATED_429S = 15;
 
-/** In calls per second. A busy worker's timers cannot keep up a higher rate, so calls are then not spaced. */
+/**
+ * The highest rate, in calls per second. A busy worker's timers cannot keep up a higher rate, so calls are then not
+ * spaced.
+ */
 const MAX_RATE = 200;
 
 /** A limit has ended if no call has met it for this long. */

@@ -22,7 +22,10 @@ export interface PacedCall {
   readonly key: string;
   /** The user ID, if the service gets one. It must reach no log, metric or history. */
   readonly customer?: unknown;
-  /** Also true for a return. A service may serve these calls, and still return only 429 to its steps. */
+  /**
+   * True for a compensation, and for a return of stock. A service may serve these calls, and still return only 429 to
+   * its steps.
+   */
   readonly isCompensation?: boolean | undefined;
 }
 

@@ -8,11 +8,12 @@ import type { RateLimiter } from './rate-limiter.js';
 import { createStreaks } from './streaks.js';
 import type { PacedCall, Streaks } from './streaks.js';
 
-/** In the main limiter. A retry counts as a call that cannot queue. */
+/** The priorities in the main limiter. A retry counts as a call that cannot queue. */
 const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
 
 /**
- * By which calls need a turn. `test/pacing/limits.test.ts` and `npm run bench -- --limit` show what a change does.
+ * The settings for a service whose every call needs a turn, and for one whose retries alone do.
+ * `test/pacing/limits.test.ts` and `npm run bench -- --limit` show what a change does.
  *
  * - More `turnsPerServed` cause more 429s at a limit. Fewer do not keep up if a share of all calls gets 429.
  * - A call moves to the second limiter after `isolatedAfter` 429s in a row. That must be soon if new calls wait behind it.

@@ -10,7 +10,7 @@ export const DEMO_TOKENS: ReadonlySet<string> = new Set(['demo-token', 'ops-toke
 
 export type PaymentConfig = Readonly<ReturnType<typeof readPaymentConfig>>;
 
-/** For a configuration that looks as if it took money, but does not. */
+/** Returns a warning for a configuration that looks as if it took money, but does not. */
 export function paymentWarning({ provider, stripe }: PaymentConfig): string | undefined {
   if (provider === 'stripe' || stripe.secretKey === undefined) return undefined;
   return 'STRIPE_SECRET_KEY is set without PAYMENT_PROVIDER=stripe, so no money moves through the bundled payment service';
@@ -24,7 +24,7 @@ const areSigningSecrets = (secrets: readonly string[]): boolean =>
   secrets.every((one) => /^whsec_(?!.*whsec_)[^;"']*$/.test(one)) &&
   secrets.slice(0, -1).every((one) => /[\w=]$/.test(one));
 
-/** @param credentials of tenants and operators, by variable. A live key rules out the demo tokens. */
+/** @param credentials the tokens of tenants and operators, by variable. A live key rules out the demo tokens. */
 export function readPaymentConfig(
   variables: Variables,
   credentials: Readonly<Record<string, readonly Credential[]>>,

@@ -55,7 +55,7 @@ export function readConfig(variables: Variables) {
       'TEMPORAL_DEPLOYMENT_NAME and TEMPORAL_WORKER_BUILD_ID go together: set both.',
     );
   }
-  // Checked here too, so that a wrong value stops every process and the launcher.
+  // The switches are checked here too, so that a wrong value stops every process and the launcher.
   for (const name of TEMPORAL_SWITCHES) variables.flag(name);
   variables.text(TEMPORAL.apiKey.name);
   // A private endpoint has an address of its own.

@@ -2,7 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { decodeText } from './http/text.js';
 
-/** By name, so that the token of a user's own service counts too. These URLs may hold a password. */
+/**
+ * Matches secret variables by name, so that the token of a user's own service counts too. These URLs may hold a
+ * password.
+ */
 const SECRET =
   /^(?:\w+_(?:TOKEN|KEYS?|SECRET|HEADERS)|\w*DATABASE_URL|(?:PAYMENT|INVENTORY)_URL|ORDER_(?:CHECKS|STEPS)|HTTPS?_PROXY)$/;
 

@@ -36,7 +36,7 @@ function toPipe(): DestinationStream {
   };
 }
 
-/** Also for a terminal. */
+/** Returns a stream that writes to a file or a terminal. */
 function toFile(): DestinationStream {
   let isTorn = false;
   return {

@@ -36,12 +36,15 @@ export function switchOf(value = ''): boolean | undefined {
 
 /** Each reader returns a fallback for a wrong value, so that one run reports all of them. */
 export interface Variables {
-  /** Trimmed. Here and in all other readers, an empty variable counts as unset, and a secret has a `_FILE` form. */
+  /**
+   * Returns a variable's trimmed value. Here and in all other readers, an empty variable counts as unset, and a secret
+   * has a `_FILE` form.
+   */
   readonly text: (name: string) => string | undefined;
   readonly integer: <F>(name: string, fallback: F, min: number, max: number) => number | F;
   /** An on/off switch, in any usual spelling. */
   readonly flag: (name: string) => boolean | undefined;
-  /** Ignores case. @param allowed in lower case. */
+  /** Ignores case. @param allowed the values, in lower case. */
   readonly oneOf: <T extends string>(name: string, fallback: T, allowed: readonly T[]) => T;
   readonly url: (name: string, protocols: readonly string[]) => string | undefined;
   readonly credentials: (name: string) => readonly Credential[];

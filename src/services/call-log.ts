@@ -13,7 +13,7 @@ export interface Call {
   readonly at: string;
 }
 
-/** About 30 MB, enough for an hour of load tests. At the limit, the oldest tenth is dropped. */
+/** A full log takes about 30 MB, enough for an hour of load tests. At the limit, the oldest tenth is dropped. */
 const MAX_CALLS = 100_000;
 
 export type CallLog = ReturnType<typeof createCallLog>;

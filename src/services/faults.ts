@@ -8,9 +8,9 @@ export type Operation = (typeof OPERATIONS)[number];
 
 const FAULT_KINDS = ['error-before', 'drop-before', 'drop-after', 'delay-after', 'hold'] as const;
 
-/** Long enough to notice, and shorter than a caller's timeout. */
+/** The default delay is long enough to notice, and shorter than a caller's timeout. */
 const DEFAULT_DELAY_MS = 1_000;
-/** Longer than any caller's timeout. The limit keeps a typo from holding a socket for a day. */
+/** The longest delay is longer than any caller's timeout. The limit keeps a typo from holding a socket for a day. */
 const MAX_DELAY_MS = 600_000;
 const DEFAULT_STATUS = 500;
 
@@ -22,9 +22,9 @@ export const Fault = Type.Object(
     fault: Type.Enum(FAULT_KINDS),
     /** How many calls it affects. Default: all calls until it is removed. */
     times: Type.Optional(Type.Integer({ minimum: 1, maximum: 1_000_000 })),
-    /** For `delay-after`. */
+    /** The delay of the fault `delay-after`. */
     delayMs: Type.Optional(Type.Integer({ minimum: 0, maximum: MAX_DELAY_MS })),
-    /** For `error-before`: an error, or a redirect that the caller must not follow. */
+    /** The status of the fault `error-before`: an error, or a redirect that the caller must not follow. */
     status: Type.Optional(Type.Integer({ minimum: 300, maximum: 599 })),
   },
   { additionalProperties: false },

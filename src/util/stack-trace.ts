@@ -5,7 +5,7 @@ const FRAME = /^\s+at /;
 /** Node puts it before an error that leaves a sandbox: a place, its line of code and a caret. */
 const SOURCE_QUOTE = /^.*:\d+\n.*\n.*\n\n/;
 
-/** Enough to find the line and its caller. */
+/** This many frames are enough to find the line and its caller. */
 const MAX_FRAMES = 3;
 
 /** `fetch` reports a network failure as a TypeError. A SyntaxError is mostly about a service's JSON. */

@@ -15,7 +15,7 @@ export function targetOf(text: string): Target {
   const url = new URL(text);
   const { username, password } = url;
   if (username === '' && password === '') return { url: text, credentials: null };
-  // Not `decodeURIComponent`: it rejects a lone `%`, and bytes that are not UTF-8.
+  // This avoids `decodeURIComponent`, which rejects a lone `%`, and bytes that are not UTF-8.
   const bytes = `${username}:${password}`.replaceAll(/%([0-9a-f]{2})/gi, (_match, hex: string) =>
     String.fromCharCode(parseInt(hex, 16)),
   );

@@ -29,14 +29,14 @@ export interface DeliveryPage {
 }
 
 export interface Deliveries {
-  /** Newest first. */
+  /** Lists an endpoint's deliveries, newest first. */
   ofEndpoint(
     tenant: string,
     endpointId: string,
     cursor: string | undefined,
     limit: number,
   ): Promise<DeliveryPage>;
-  /** Oldest first, including those of the order's refunds. */
+  /** Lists an order's deliveries, oldest first, including those of the order's refunds. */
   ofOrder(tenant: string, orderId: string): Promise<Delivery[]>;
   /** Queues the delivery again and enables its endpoint. @returns undefined if the tenant has no such delivery. */
   resend(tenant: string, endpointId: string, deliveryId: string): Promise<Delivery | undefined>;

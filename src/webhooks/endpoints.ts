@@ -19,7 +19,10 @@ export type EventType = (typeof EVENT_TYPES)[number];
 
 export const MAX_ENDPOINTS = 16;
 
-/** More than one, so that repeating a rotation whose response was lost does not end the secret in use. */
+/**
+ * An endpoint keeps several old secrets, so that repeating a rotation whose response was lost does not end the secret
+ * in use.
+ */
 const MAX_OLD_SECRETS = 4;
 
 export interface Endpoint {

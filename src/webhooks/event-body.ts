@@ -14,7 +14,7 @@ const readSnapshot = (table: string, columns: string): string => `
   from webhook_events v, jsonb_populate_record(null::${table}, v.snapshot #- '{step_notes,${WORKFLOW_NOTE}}') o
   where v.event_id = $1 and v.body is null`;
 
-/** Only if the row is unchanged, because a redaction may have erased what the body was rendered from. */
+/** Saves a body only if the row is unchanged, because a redaction may have erased what the body was rendered from. */
 const SAVE_BODY = `
   update webhook_events set body = $2, snapshot = null where event_id = $1 and xmin::text = $3 returning 1`;
 

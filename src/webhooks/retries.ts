@@ -14,7 +14,10 @@ const AFTER_ERROR_MS = 5_000;
 
 const ORDER_ID = defineSearchAttributeKey(ORDER_ID_ATTRIBUTE, 'KEYWORD');
 
-/** Never rejects. If Temporal is down or slow, the queue hands the delivery out again when it is overdue. */
+/**
+ * Starts a delivery's retries, and never rejects. If Temporal is down or slow, the queue hands the delivery out again
+ * when it is overdue.
+ */
 export type StartRetries = (delivery: TakenDelivery, delayMs: number) => Promise<void>;
 
 export const workflowIdOf = ({ deliveryId, round }: DeliveryRef): string =>

@@ -8,7 +8,7 @@ export const newSecret = (): string => SECRET_PREFIX + randomBytes(32).toString(
 export interface Message {
   readonly eventId: string;
   readonly body: string;
-  /** More than one during a rotation. */
+  /** The signing secrets. There is more than one during a rotation. */
   readonly secrets: readonly string[];
 }
 

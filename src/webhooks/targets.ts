@@ -92,7 +92,10 @@ export async function targetError(text: string, policy: TargetPolicy): Promise<s
   return `${PRIVATE_TARGET}. Use a public one, or set WEBHOOK_ALLOW_PRIVATE=on on the server`;
 }
 
-/** Not `dns.lookup`: a name server that hangs would block the few threads that also resolve Postgres and the services. */
+/**
+ * Resolves a host without `dns.lookup`: a name server that hangs would block the few threads that also resolve Postgres
+ * and the services.
+ */
 async function resolveByDns(hostname: string): Promise<string[]> {
   const resolver = new Resolver({ timeout: 1_500, tries: 2 });
   const found = await Promise.allSettled([

@@ -19,7 +19,7 @@ import type { Query } from './queue.js';
 import { retriesOn } from './retries.js';
 import { createSlots } from './slots.js';
 
-/** Of the worker's pool. The others stay free for orders. */
+/** How many connections of the worker's pool webhooks may use. The others stay free for orders. */
 const MAX_CONNECTIONS = 2;
 
 const ORPHAN_PACE = { intervalMs: 2_000, retryMs: 30_000 };

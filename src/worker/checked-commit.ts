@@ -16,7 +16,8 @@ export function beforeCommitOf(
     const { attempt, isLocal, scheduledTimestampMs, currentAttemptScheduledTimestampMs } =
       activityInfo();
     const { stepDeadlineMs } = start.limits;
-    // By Temporal's clock. A first attempt is always retried, however long it has waited for a worker.
+    // The deadline is measured by Temporal's clock. A first attempt is always retried, however long it has waited for a
+    // worker.
     const mayRetry =
       isLocal || currentAttemptScheduledTimestampMs - scheduledTimestampMs < stepDeadlineMs;
     await check({ id, workflowId, steps, start, isFirstRun, mayRetry }).catch((error: unknown) => {

@@ -27,7 +27,7 @@ const BACKSTOP_SECONDS = 240;
 const WORKFLOW_TASK_SLOTS = { regular: 40, local: 200 } satisfies Record<StepExecution, number>;
 
 const TUNING = {
-  // About 300 kB each. An open order that is not cached is replayed for each of its tasks.
+  // A cached workflow takes about 300 kB. An open order that is not cached is replayed for each of its tasks.
   maxCachedWorkflows: 500,
   // A hanging service holds each slot for the whole step timeout.
   maxConcurrentActivityTaskExecutions: 300,
@@ -56,7 +56,10 @@ interface Work {
   readonly overflowQueues: OverflowQueues;
 }
 
-/** For the main task queue first, and then for each overflow queue. Use a result once: its plugin keeps state. */
+/**
+ * Returns the workers' options: for the main task queue first, and then for each overflow queue. Use a result once: its
+ * plugin keeps state.
+ */
 export async function workerOptions(
   config: Config,
   logger: FastifyBaseLogger,

@@ -37,7 +37,7 @@ const RESULTS: ReadonlyMap<unknown, string> = new Map([
   [FAILURES.stepLimited, 'limited'],
 ]);
 
-/** By declared step, the outcome of a compensation that takes effect. */
+/** The outcome of a compensation that takes effect, by declared step. */
 const OUTCOMES: Readonly<Record<string, string>> = {
   payment: 'refunded',
   inventory: 'released',

@@ -55,7 +55,7 @@ export interface OrderWorker {
   /** Runs until `stop`. It first waits for its migrated database, and for Temporal. It pauses at too high a level. */
   readonly run: () => Promise<void>;
   readonly checkStartup: StartupCheck;
-  /** For eager workflow start. Undefined unless the worker runs. */
+  /** Returns a client for eager workflow start. Undefined unless the worker runs. */
   readonly eagerClient: () => Client | undefined;
   /** The SDK's metrics. Empty until the worker runs. */
   readonly metrics: MetricsSource;

@@ -113,7 +113,7 @@ export function hasCompensation(name: string): boolean {
   return step === undefined || step.compensate !== undefined;
 }
 
-/** As people read them, such as `payment` and `custom#NAME`. */
+/** The names of the steps that have a compensation, as people read them, such as `payment` and `custom#NAME`. */
 export const STEPS_WITH_COMPENSATION = Object.keys(orderSaga.steps)
   .filter(hasCompensation)
   .map((name) => (STEP_NAMES.includes(name) ? name : `${name}#NAME`));

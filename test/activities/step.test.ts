@@ -12,6 +12,7 @@ import { defaultActivityInfo, MockActivityEnvironment } from '@temporalio/testin
 import { DefaultLogger } from '@temporalio/worker';
 import { createActivities } from '../../src/activities/index.js';
 import { version1Steps } from '../../src/orders/legacy/activities.js';
+import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
 import type { StepContext, StepRecord } from '../../src/saga/common/index.js';
 import { stepInterceptor } from '../../src/saga/worker/step-interceptor.js';
 import type { OrderRow } from '../../src/orders/store/order-rows.js';
@@ -502,7 +503,9 @@ describe('step activities', () => {
 
   function activities({ port, token }: RunOptions = {}) {
     const actualPort = port ?? (server.address() as AddressInfo).port;
-    return createActivities(() => ({ url: `http://127.0.0.1:${actualPort}/shop/`, token }));
+    const service = { url: `http://127.0.0.1:${actualPort}/shop/`, token };
+    const queues = createOverflowQueues('orders');
+    return createActivities((name, pacing) => queues.add(name, service, pacing));
   }
 
   function anEnvironment(info: ConstructorParameters<typeof MockActivityEnvironment>[0]) {

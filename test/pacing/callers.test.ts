@@ -4,7 +4,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { postStep } from '../../src/activities/downstream.js';
 import { inventoryActivities } from '../../src/activities/inventory.js';
-import type { Limit, PacedService } from '../../src/pacing/paced-call.js';
+import type { PacedService } from '../../src/pacing/paced-call.js';
 import { createThrottle } from '../../src/pacing/throttle.js';
 import { startServer } from '../support/local-server.js';
 import type { LocalServer } from '../support/local-server.js';
@@ -15,7 +15,7 @@ const ATTEMPT = { signal, timeoutMs: 100, retryDelayMs: () => undefined };
 describe('a new order at a service that returns 429', () => {
   let clock: ReturnType<typeof install>;
   let server: LocalServer;
-  let service: PacedService & { limit: Limit };
+  let service: PacedService;
 
   const limited = (call: () => Promise<unknown>) =>
     assert.rejects(

@@ -17,7 +17,7 @@ export function urlCleaner(prefix: string, segments: ReadonlySet<string>): (url:
   return (url) =>
     url.replace(/^\/[^?#]*/, (sent) => {
       const path = withoutPrefix(sent);
-      // Not /orders//cancel, whose id is missing.
+      // The pattern leaves out /orders//cancel, whose id is missing.
       const isOrderUrl = /^\/+orders(?:\/*$|\/+ord-)/i.test(path);
       return isOrderUrl ? path.replaceAll(/\/+/g, '/').replace(/\/$/, '') : path;
     });

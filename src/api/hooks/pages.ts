@@ -17,7 +17,7 @@ const CONTENT_SECURITY_POLICY = {
 
 /** Adds the browser security headers to every response. */
 export function protectPages(app: HttpApp): void {
-  // Not @fastify/helmet, which parses these options again for each request.
+  // This calls helmet directly, because @fastify/helmet parses these options again for each request.
   const protect = helmet({
     // Helmet's defaults include "upgrade-insecure-requests", and `npm start` serves plain HTTP.
     contentSecurityPolicy: { useDefaults: false, directives: CONTENT_SECURITY_POLICY },

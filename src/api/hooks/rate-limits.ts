@@ -40,7 +40,7 @@ export function createRateLimits(perMinute: number): RateLimits {
  * @param now a monotonic clock. If the clock could be set back, callers would stay blocked for that much longer.
  */
 export function createCounter(perMinute: number, now = (): number => performance.now()) {
-  /** By caller, least recently seen first. */
+  /** Each caller's current minute, with the least recently seen caller first. */
   const minutes = new Map<string, { count: number; readonly endsAt: number }>();
 
   const minuteOf = (caller: string) => {

@@ -3,7 +3,7 @@ import type { Client, ClientStore } from '../../platform/client-store.js';
 /** A revoked token may work for this long. Without the cache, every request would query Postgres. */
 const CACHE_MS = 2_000;
 
-/** About 3 MB. Beyond this, the oldest entry is evicted. */
+/** A full cache takes about 3 MB. Beyond this, the oldest entry is evicted. */
 const MAX_CACHED = 10_000;
 
 interface CacheEntry {

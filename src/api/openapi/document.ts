@@ -118,7 +118,7 @@ export function documented(
         },
         (request) => servedAt(app.swagger(), addressOf(request).base) as OpenAPIV3_1.Document,
       );
-      // Last, because a plugin gets only the hooks that exist when it is registered.
+      // The UI is registered last, because a plugin gets only the hooks that exist when it is registered.
       void app.register(swaggerUi, {
         routePrefix: DOCS,
         // Hides the top bar, which is for loading other documents.

@@ -17,7 +17,7 @@ export interface EventStream {
  * latest state.
  */
 export function createEventStream(): EventStream {
-  // Sent with the first chunk, whether or not that has an event.
+  // This field is sent with the first chunk, whether or not that has an event.
   let retryField = `retry: ${RETRY_MS}\n`;
   let next: string | undefined = '\n';
   let isLast = false;

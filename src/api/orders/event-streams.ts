@@ -11,7 +11,10 @@ const MAX_HEARTBEATS = 20;
 /** A client that has closed its side may still be reading, or may be gone. Only a write shows which. */
 const HALF_OPEN_HEARTBEAT_MS = 1_000;
 
-/** Per process. Each stream holds a socket, and an API that is out of sockets cannot take orders. */
+/**
+ * The limit of open streams per process. Each stream holds a socket, and an API that is out of sockets cannot take
+ * orders.
+ */
 const MAX_STREAMS = 5_000;
 
 /** During shutdown, a reader has this long to finish. A slower one is cut off, and reconnects to another process. */

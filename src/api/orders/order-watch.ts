@@ -21,7 +21,7 @@ export interface OrderEvent {
 interface Viewer {
   /** Receives each new state. Nothing follows a final one. */
   readonly show: (event: OrderEvent) => void;
-  /** Called if the order's row was deleted because it was never used. */
+  /** Ends the viewer if the order's row was deleted because it was never used. */
   readonly end: () => void;
 }
 

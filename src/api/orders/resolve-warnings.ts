@@ -82,7 +82,7 @@ function remainderWarning({ status, money }: OrderRow, { input }: RefundRow): st
     : undefined;
 }
 
-/** About the dashboard refunds of the same amount that the resolve is not linked with. */
+/** Warns about the dashboard refunds of the same amount that the resolve is not linked with. */
 function sameAmountWarning(
   { payment }: OrderRow,
   own: OwnRefund,

@@ -88,8 +88,8 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       const responseVersion = (await isOn('responseVersion2')) ? 2 : undefined;
       const inputOf = (id: string): Order =>
         orderOf(body, { orderId: id, tenant, responseVersion }, rules);
-      // The key becomes the workflow ID in src/saga/client/start/key.ts. `settle` in idempotent-start.ts, beside it,
-      // decides what a repeat gets. `startWorkflow` in src/saga/client/temporal/runs.ts has Temporal reject a duplicate.
+      // The key becomes the workflow ID in src/saga/client/start/key.ts. "One order in the source", in
+      // docs/architecture.md, follows this call to Temporal, to the services and back.
       return reply.startOnce(orders, inputOf, {
         columns: PRIVATE_FIELDS.toColumns(body),
         whileWaiting: async (order) => (isPaymentPending(order) ? payments.actionOf(order) : {}),

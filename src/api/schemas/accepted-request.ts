@@ -18,7 +18,7 @@ export const AcceptedRequest = component(
   }),
 );
 
-/** Like every 202, it says only `processing`, unless the order has ended. */
+/** Returns the body of an accepted request. Like every 202, it says only `processing`, unless the order has ended. */
 export function stateOf({ id, workflowId, status }: SagaRow): Static<typeof AcceptedRequest> {
   return {
     orderId: id,

@@ -18,13 +18,13 @@ import type { CsvFile } from './csv.js';
 import type { Finding } from './finding.js';
 import type { AuditOptions } from './options.js';
 import { createAuditedOrders } from './orders.js';
-import { createPatientReader } from './patient-reader.js';
+import { createRetryingReader } from './retrying-reader.js';
 import { listPayments, strayFinding } from './payments.js';
 import type { Payment } from './payments.js';
 import { periodInWords, periodOf } from './period.js';
 import { createReport } from './report.js';
 import { shortPayments } from './short-payments.js';
-import { unheardChanges } from './unheard-changes.js';
+import { ordersBehindFeed } from './orders-behind-feed.js';
 
 /** Often enough for a person, and rare enough for a log. */
 const PROGRESS_MS = 3_000;
@@ -50,11 +50,11 @@ export async function audit(
   const signal = AbortSignal.any([interrupted, ended.signal]);
   setMaxListeners(0, signal);
   const seen = { orders: 0, payments: 0 };
-  const payment = createPatientReader('payment', config.payment, note, signal);
+  const payment = createRetryingReader('payment', config.payment, note, signal);
   const sources = {
     orders: createAuditedOrders(pool, limitsOf(config), scope),
     payment,
-    inventory: createPatientReader('inventory', config.inventory, note, signal),
+    inventory: createRetryingReader('inventory', config.inventory, note, signal),
     readCharge: createChargeReader(payment, options.rate),
     signal,
     onRead: () => void (seen.orders += 1),
@@ -63,7 +63,7 @@ export async function audit(
   let csv: CsvFile | undefined;
   let progress: NodeJS.Timeout | undefined;
   try {
-    const alsoChanged = await unheardChanges(sources, scope);
+    const alsoChanged = await ordersBehindFeed(sources, scope);
     const count = await sources.orders.count(alsoChanged);
     if (options.csv !== undefined) csv = await openCsv(options.csv);
     const whose =

@@ -3,8 +3,8 @@ import { chargeEvidenceOf, chargePath } from '../explain/charge.js';
 import type { ChargeEvidence } from '../explain/evidence.js';
 import { parsedFrom } from '../read-from.js';
 import { DEFAULT_RATE } from './options.js';
-import { FailedRead } from './patient-reader.js';
-import type { Read } from './patient-reader.js';
+import { FailedRead } from './retrying-reader.js';
+import type { Read } from './retrying-reader.js';
 import { listPayments } from './payments.js';
 
 /**

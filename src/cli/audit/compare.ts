@@ -18,7 +18,7 @@ import type { ReadCharge } from './charges.js';
 import { findingFor } from './finding.js';
 import type { Finding } from './finding.js';
 import type { AuditedOrders } from './orders.js';
-import type { Read } from './patient-reader.js';
+import type { Read } from './retrying-reader.js';
 import { amountsOfListed } from './payments.js';
 import type { Payment } from './payments.js';
 import { unpaidResolves } from './unpaid-resolves.js';
@@ -33,7 +33,7 @@ export interface Sources extends Readonly<Record<BundledStep, Read>> {
   readonly orders: AuditedOrders;
   readonly readCharge: ReadCharge;
   readonly signal: AbortSignal;
-  /** Called once per order, after its first read. */
+  /** The audit calls this once per order, after its first read. */
   readonly onRead: () => void;
 }
 

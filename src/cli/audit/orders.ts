@@ -61,7 +61,7 @@ export function createAuditedOrders(pool: pg.Pool, limits: Limits, scope: Period
   }
 
   return {
-    /** Of any tenant and time. */
+    /** Reads orders of any tenant and time. */
     byIds,
 
     feedPosition: (): Promise<FeedPosition> => readFrom('Postgres', periods.feedPosition()),

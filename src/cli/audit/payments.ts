@@ -10,7 +10,7 @@ import type { Amounts } from '../../domain/provider-amounts.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { unreadable } from '../read-from.js';
 import type { Finding } from './finding.js';
-import type { Read } from './patient-reader.js';
+import type { Read } from './retrying-reader.js';
 import type { Period } from './period.js';
 
 export type Payment = Static<typeof TotalsSchema>;

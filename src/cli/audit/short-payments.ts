@@ -7,7 +7,7 @@ import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { Period } from '../../util/moment.js';
 import { findingFor } from './finding.js';
 import type { Finding } from './finding.js';
-import type { Read } from './patient-reader.js';
+import type { Read } from './retrying-reader.js';
 import { amountsOfListed, listPayments } from './payments.js';
 import type { Payment } from './payments.js';
 
@@ -16,7 +16,8 @@ const MARGINS_MS = [2_000, 600_000];
 
 /**
  * @param orders read before the list, so that the list has every charge that they know of.
- * @param listed by order ID. The payments that were made just outside the listed period are added to it.
+ * @param listed the listed payments, by order ID. The payments that were made just outside the listed period are added
+ * to it.
  */
 export async function shortPayments(
   read: Read,

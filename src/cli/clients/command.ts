@@ -68,7 +68,7 @@ export function addClientsCommand(program: Command, run: Run): void {
       const foreign = given.find((option) => !accepted.includes(option));
       if (foreign !== undefined) command.error(`error: ${name} takes no --${foreign.name()}`);
       const options = clients.opts<Options>();
-      // Not an argument parser: commander would print the value, which may be the token itself.
+      // This check is not an argument parser: commander would print the value, which may be the token itself.
       if (options.token !== undefined && !/^[0-9a-f]{12}$/.test(options.token)) {
         command.error('error: --token must be an id as list shows it: 12 hexadecimal digits');
       }

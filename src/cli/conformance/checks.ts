@@ -13,7 +13,7 @@ import { checksOn, newOrder, NO_LEDGER, textOf } from './run-checks.js';
 import type { Check } from './run-checks.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
-/** Enough concurrent calls to expose a race, and few enough for a remote service. */
+/** This many concurrent calls expose a race, and do not overload a remote service. */
 export const CONCURRENCY = 10;
 
 /** A service that reads before it writes passes most races, so each race is repeated. */

@@ -121,7 +121,7 @@ function jsonObject(text: string): Body {
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Body;
   } catch {
-    // Reported below.
+    // The code below reports invalid JSON.
   }
   throw new InvalidArgumentError('It must be a JSON object.');
 }

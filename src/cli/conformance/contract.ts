@@ -9,7 +9,10 @@ export interface Contract {
     readonly body: Body;
     /** The fields that differ in a second valid request. */
     readonly otherBody: Body;
-    /** Added to `otherBody` only under a new key, because a service may reject a currency before it checks the key. */
+    /**
+     * These fields are added to `otherBody` only under a new key, because a service may reject a currency before it
+     * checks the key.
+     */
     readonly otherCurrency?: Body;
     /** The fields that differ in each request that the service must reject. Empty if it rejects none. */
     readonly rejectedBodies: readonly Body[];
@@ -34,7 +37,7 @@ export interface Contract {
   readonly pendingMethod?: string;
   /** What follows the order's ID in a step key. Default `step`. */
   readonly keyName?: string;
-  /** Absent unless the service is in ORDER_CHECKS or ORDER_STEPS. */
+  /** The kind of service, if it is in ORDER_CHECKS or ORDER_STEPS. */
   readonly shopService?: ShopService;
 }
 

@@ -37,7 +37,7 @@ export interface ConformanceOptions {
 export interface CheckRequest {
   readonly service: ConformanceOptions['service'];
   readonly contract: Contract;
-  /** Undefined for the configured service. */
+  /** The service's URL, or undefined for the configured service. */
   readonly url: string | undefined;
   readonly capabilities?: readonly Capability[];
   readonly patienceMs: number;
@@ -83,7 +83,7 @@ export function requestOf(options: ConformanceOptions): CheckRequest {
   }
   const url = isConfigured(service) ? options.url : required('--url', options.url);
   if (url !== undefined && (!/^https?:\/\//.test(url) || !URL.canParse(url))) {
-    // Not an argument parser: commander would print the value, which may hold a password.
+    // This check is not an argument parser: commander would print the value, which may hold a password.
     throw invalid('--url must be a URL that begins with http:// or https://.');
   }
   return {

@@ -7,16 +7,16 @@ import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 /** The check of one clause of the contract. It uses its own orders. */
 export interface Check {
-  /** As docs/downstream.md names it. */
+  /** The clause's name in docs/downstream.md. */
   readonly clause: string;
   readonly promises: string;
   /** How many orders it runs on. 0 if the clause cannot be tried. */
   readonly rounds: number;
-  /** Reported if `rounds` is 0. */
+  /** The reason to report if `rounds` is 0. */
   readonly whyUntried?: string;
   /** Whether the text that `run` returns is a warning instead. */
   readonly isAdvisory?: boolean;
-  /** Asked once all checks have run. A warning does not change the exit code. */
+  /** Returns a warning, once all checks have run. A warning does not change the exit code. */
   readonly warning?: () => string | undefined;
   /** @returns what could not be checked, if anything. @throws Error that describes the violation. */
   readonly run: () => Promise<string | undefined>;
@@ -114,5 +114,5 @@ async function resultOf(check: Check): Promise<Pick<Finding, 'isKept' | 'seen'>>
   }
 }
 
-/** Only the first line, because `assert` appends a diff. */
+/** Returns only the first line, because `assert` appends a diff. */
 export const messageOf = (error: unknown): string => reasonOf(error).replace(/\n.*/s, '');

@@ -31,7 +31,7 @@ const STATES = {
 type State = keyof typeof STATES;
 
 export interface ShopResponse extends ServiceResponse {
-  /** As the worker reads it. Undefined for a response outside the contract. */
+  /** The step's state, as the worker reads it. Undefined for a response outside the contract. */
   readonly state: State | undefined;
   /** Why a 2xx is not done. */
   readonly flaw: string | undefined;

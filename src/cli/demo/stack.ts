@@ -29,7 +29,7 @@ export interface DemoStack {
 export interface DemoStackOptions {
   readonly env: Environment;
   readonly say: (line: string) => void;
-  /** Aborted by ctrl-c. */
+  /** This signal is aborted by ctrl-c. */
   readonly interrupted: AbortSignal;
 }
 

@@ -4,10 +4,10 @@ import { check, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
 import { readOrders } from './orders-database.js';
 
-/** As in the alert PaymentSweepBehind. */
+/** This threshold is the same as in the alert PaymentSweepBehind. */
 const MAX_FEED_LAG_SECONDS = 900;
 
-/** Such a payment may never become readable, so its warning must end by itself. */
+/** An unreadable payment may never become readable, so its warning must end by itself. */
 const UNREADABLE_DAYS = 7;
 
 const NONE = ok('none needs an operator');

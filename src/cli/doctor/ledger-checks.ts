@@ -12,7 +12,7 @@ import { fail, ok, warn } from './check.js';
 import type { Check } from './check.js';
 import { readOrders } from './orders-database.js';
 
-/** More than one, because orders may have come in since the restore. */
+/** The check reads several orders, because some may have come in since the restore. */
 const NEWEST_ORDERS = 10;
 
 /** There is no line without a confirmed order, or for a store that cannot be read, which other checks report. */

@@ -16,7 +16,7 @@ import { readOrders } from './orders-database.js';
 /** An operator may have paid in a way that the provider never shows, so the warning must end by itself. */
 const DAYS = 30;
 
-/** As many as fit on a screen. */
+/** The warning names as many orders as fit on a screen. */
 const MAX_NAMED = 20;
 
 /** There is no line without DATABASE_URL, which other checks report. */

@@ -16,7 +16,7 @@ export const isOurs = (name: string): boolean =>
 export const holdsSecret = (name: string): boolean =>
   isSecret(name) || SECRET_OF_LIBRARIES.test(name);
 
-/** Undefined if the text has no `=`, or no word before it. */
+/** Returns the words before the `=`, or undefined if the text has no `=`, or no word before it. */
 export const wordsBeforeEquals = (text: string): readonly string[] | undefined =>
   /^([^=]+)=/.exec(text)?.[1]?.match(/\w+/g) ?? undefined;
 

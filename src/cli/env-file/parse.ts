@@ -8,7 +8,7 @@ export interface Assignment {
   readonly name: string;
   readonly value: string;
   readonly line: number;
-  /** Undefined for a value without quotes. */
+  /** The value's quote character, if it has one. */
   readonly quote: string | undefined;
 }
 
@@ -77,7 +77,10 @@ function skipLine(text: string, above: Assignment | undefined, report: Report): 
   report.warn(`${isName ? text : 'it'} is ignored. A line ${rule}`);
 }
 
-/** Such as `export PORT` or `Logging:Level=debug`, but not `set PORT=3000`, whose value would be lost. */
+/**
+ * Whether a line can be skipped, like `export PORT` or `Logging:Level=debug`. `set PORT=3000` cannot, because its value
+ * would be lost.
+ */
 function isForAnotherProgram(text: string): boolean {
   return OF_SHELLS.test(text) || wordsBeforeEquals(text)?.some(isOurs) === false;
 }

@@ -4,7 +4,7 @@ import type { Evidence, LedgerEntry } from './evidence.js';
 export interface Counts {
   readonly orders: number;
   readonly charges: number;
-  /** Absent if no hold was placed. */
+  /** The number of holds, if any was placed. */
   readonly holds?: number;
   readonly refunds: number;
   readonly reservations: number;

@@ -14,9 +14,9 @@ import { CALL_TIMEOUT_MS, callForJson } from '../service-json.js';
 export interface WorkflowEvidence {
   readonly workflowId: string;
   readonly type: string;
-  /** As in the Web UI: RUNNING, COMPLETED, TERMINATED, … */
+  /** The workflow's status, as in the Web UI: RUNNING, COMPLETED, TERMINATED, … */
   readonly status: string;
-  /** More than one after a reset. */
+  /** The number of runs, which is more than one after a reset. */
   readonly runs: number;
   readonly events: number;
   readonly startedAt: Date;
@@ -31,10 +31,10 @@ export interface LedgerEntry {
   readonly kind: 'authorize' | 'charge' | 'refund' | 'reserve' | 'release' | 'void';
   readonly key: string;
   readonly orderId: string;
-  /** Of the payment service, in minor units. */
+  /** The amount of a payment entry, in minor units. */
   readonly amount?: number;
   readonly currency?: string | null;
-  /** Of the inventory service. */
+  /** The items of an inventory entry. */
   readonly items?: readonly OrderItem[];
   readonly createdAt?: string;
 }
@@ -63,14 +63,14 @@ export interface ReportedRefund {
 
 /** What `GET /charges/{key}` reports. It lists its fields one by one, so that no client secret is copied. */
 export interface ChargeEvidence {
-  /** Undefined if the service has no such payment, or no such route. */
+  /** The payment's state. It is undefined if the service has no such payment, or no such route. */
   readonly state?: string | undefined;
   readonly paymentId?: string | undefined;
   readonly declineCode?: string | undefined;
   readonly nextActionType?: string | undefined;
   /** All but the compensation's, including those made at the provider directly. */
   readonly refunds: readonly ReportedRefund[];
-  /** Undefined for a service without the capability `changes`. */
+  /** The payment's view. It is undefined for a service without the capability `changes`. */
   readonly view?: PaymentView | undefined;
   /** Why the payment could not be read. */
   readonly error?: string;
@@ -89,10 +89,10 @@ export interface Evidence {
   /** Other orders of the same key, newest first. */
   readonly others: readonly OrderRow[];
   readonly claims: readonly RecordEvidence[];
-  /** Undefined if the workflow has not started yet, or was deleted. */
+  /** The order's workflow, unless it has not started yet or was deleted. */
   readonly workflow: WorkflowEvidence | undefined;
   readonly repair: WorkflowEvidence | undefined;
-  /** Oldest first. */
+  /** The order's refunds, oldest first. */
   readonly refunds: readonly RefundEvidence[];
   readonly charge: ChargeEvidence;
   readonly payment: ServiceEvidence;

@@ -126,7 +126,7 @@ export async function investigate(
   async function readEvidence(): Promise<Evidence> {
     const order = await readFrom('Postgres', findOrder());
     const { orderId, tenant } = order.input;
-    // Before the ledger, which the service brings up to date when it reads from its provider.
+    // The charge is read before the ledger, which the service brings up to date when it reads from its provider.
     const charge = await readChargeEvidence({ ...config.payment, tenant }, orderId);
     const [orders, claims, workflow, repair, payment, inventory] = await Promise.all([
       readFrom('Postgres', store.ordersOf(tenant, order.workflowId)),
@@ -137,7 +137,7 @@ export async function investigate(
       readFrom('inventory', readService({ ...config.inventory, tenant }, orderId)),
     ]);
     const others = orders.filter((other) => other.id !== orderId);
-    // After the ledgers: a refund's row is older than its entries, so none of them looks unknown.
+    // The refunds are read after the ledgers: a refund's row is older than its entries, so none of them looks unknown.
     const refunds = await readRefunds(order);
     return { order, others, claims, workflow, repair, refunds, charge, payment, inventory };
   }

@@ -18,7 +18,7 @@ export async function withKey<Result>(
   write: (shop: OrderSaga, options: WriteOptions) => Promise<Result>,
 ): Promise<{ readonly key: string; readonly result: Result }> {
   const key = given ?? randomUUID();
-  // Printed first, because the user needs the key to repeat the request if the response is lost.
+  // The key is printed first, because the user needs the key to repeat the request if the response is lost.
   if (given === undefined) api.terminal.note(`Idempotency-Key: ${key}`);
   if (wait > 0) api.terminal.note(`Waiting for the outcome, ${wait} s at most …`);
   const keyed = { idempotencyKey: key.trim(), waitSeconds: wait };

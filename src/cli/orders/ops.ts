@@ -28,7 +28,7 @@ export async function retry(
   const { all, user } = options;
   if (all !== undefined && orderId === undefined) return retryAll(context, all, options);
   if (all === undefined && user === undefined && orderId !== undefined && step !== undefined) {
-    return settle(context, 'retry', orderId, step, options);
+    return retryOrResolve(context, 'retry', orderId, step, options);
   }
   throw usageError(
     'Name an order and a step, or --all and a step.',
@@ -37,7 +37,7 @@ export async function retry(
 }
 
 /** Retries or resolves one stuck compensation. */
-export async function settle(
+export async function retryOrResolve(
   context: Context,
   action: 'retry' | 'resolve',
   orderId: string,

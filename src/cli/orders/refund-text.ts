@@ -23,7 +23,7 @@ export function paintedRefundStatus(
 /**
  * One line for each refund, with its details indented below it.
  *
- * @param facts of their order. Without them, each line names its own order.
+ * @param facts the facts of the refunds' order. Without them, each line names its own order.
  */
 export function refundLines(
   terminal: Terminal,

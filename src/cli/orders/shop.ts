@@ -115,13 +115,13 @@ function failureOf(
   });
 }
 
-/** For `catch`: returns an error response, and throws any other failure. */
+/** Returns a caught error response, and throws any other failure. */
 export function asRejection(error: unknown): Rejection {
   if (error instanceof Rejection) return error;
   throw error;
 }
 
-/** Like the client's `list`, but tells the user when it waits for the rate limit. */
+/** Lists orders like the client's `list`, but tells the user when it waits for the rate limit. */
 export async function* listedOrders(api: Api, filter: ListParams): AsyncGenerator<Order> {
   let cursor: string | undefined;
   do {

@@ -119,7 +119,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   return { add, finish };
 }
 
-/** Such as `MUG;Mug;0` in a file with commas. */
+/** Whether a row uses another separator, such as `MUG;Mug;0` in a file with commas. */
 const hasOtherSeparator = ([first = '', ...rest]: Row['cells']): boolean =>
   rest.length === 0 && /[,;\t|]/.test(first);
 

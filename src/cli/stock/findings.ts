@@ -7,7 +7,7 @@ export interface Finding {
   readonly text: string;
 }
 
-/** As many as fit on a screen. */
+/** The report shows as many findings as fit on a screen. */
 const MAX_SHOWN = 20;
 
 export function findingLines(findings: readonly Finding[], max = MAX_SHOWN): readonly string[] {

@@ -17,7 +17,10 @@ export interface Inventory extends Service {
   readonly interrupted: AbortSignal;
 }
 
-/** Never a default address: that would change the stock of whichever service runs on this machine. */
+/**
+ * Finds the inventory service. It never uses a default address: that would change the stock of whichever service runs
+ * on this machine.
+ */
 export async function inventoryOf({ env, interrupted }: Context): Promise<Inventory> {
   const config = isSet(env, 'INVENTORY_URL')
     ? parseConfig(env, USES.stock)

@@ -2,7 +2,7 @@
 import type { Finding } from './findings.js';
 import type { Header, RowReader } from './spreadsheet.js';
 
-/** For rows that are imported or skipped. A surplus cell that is not empty is an error. */
+/** Looks for shifted counts in the rows that are imported or skipped. A surplus cell that is not empty is an error. */
 export function createShiftedCountFinder(
   header: Header,
   skuAt: number,

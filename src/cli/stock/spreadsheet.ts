@@ -8,7 +8,7 @@ export interface Row {
   /** The line on which it begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** As it is in the file. The cells are trimmed. */
+  /** The row's text, as it is in the file. The cells are trimmed. */
   readonly raw: string;
 }
 

@@ -13,7 +13,7 @@ type Read<T> = (text: Chunks<string>, guess?: string) => Promise<T>;
 /** The last resort, which accepts any bytes. */
 export const WESTERN = 'windows-1252';
 
-/** Enough to reach an ASCII character, whose zero byte reveals UTF-16 without a byte order mark. */
+/** The head is long enough to reach an ASCII character, whose zero byte reveals UTF-16 without a byte order mark. */
 const HEAD_BYTES = 4_096;
 
 /** @param file `-` for standard input. @param read is called again if the file turns out not to be UTF-8. */

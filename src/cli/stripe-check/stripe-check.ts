@@ -19,7 +19,7 @@ import { tokenCheck } from './token-check.js';
 
 export interface StripeCheckOptions {
   readonly browser?: boolean;
-  /** In seconds. */
+  /** How long a check may wait, in seconds. */
   readonly patience: number;
 }
 

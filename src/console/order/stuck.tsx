@@ -18,12 +18,12 @@ import { compensationName } from './timeline.js';
 export type Action = Intervention['action'];
 
 export interface Stuck {
-  /** Such as "Refund of $45.00". */
+  /** What is stuck, such as "Refund of $45.00". */
   readonly name: string;
   readonly isMoney: boolean;
-  /** Set for `money-kept`, where no call is left to stop. */
+  /** True for `money-kept`, where no call is left to stop. */
   readonly isKept?: true;
-  /** Set for a refund that has failed. Only a payment outside the provider settles it. */
+  /** True for a refund that has failed. Only a payment outside the provider settles it. */
   readonly hasFailed?: true;
   /** Whether a retry sends the refund beside one that was made at the provider. */
   readonly paysBoth?: boolean;

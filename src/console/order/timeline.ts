@@ -15,7 +15,7 @@ import type {
 
 export type Tone = 'good' | 'bad' | 'busy' | 'calm';
 
-/** By label. Those without a value are not shown. */
+/** An entry's values, by label. Those without a value are not shown. */
 type Facts = Readonly<Record<string, string | number | null | undefined>>;
 
 export interface Entry {
@@ -68,7 +68,7 @@ export const reasonText = (reason: string): string =>
 
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Newest first. */
+/** Returns an order's timeline, newest first. */
 export function timelineOf(
   order: OrderDocument,
   refunds: readonly RefundDocument[],

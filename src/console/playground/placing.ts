@@ -29,7 +29,7 @@ export interface Result {
   readonly status: number;
   readonly text: string;
   readonly isReplayed: boolean;
-  /** From the first of these responses, if it names an order. */
+  /** The order's ID, from the first of these responses, if it names an order. */
   readonly orderId: string | undefined;
   readonly isProblem: boolean;
   /** Whether the response says if an order was placed. */

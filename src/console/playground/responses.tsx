@@ -3,7 +3,7 @@ import { LINKS } from '../route.js';
 import type { Attempt } from './placing.js';
 
 interface ResponsesProps {
-  /** Newest first. */
+  /** The attempts, newest first. */
   readonly attempts: readonly Attempt[];
   readonly isBusy: boolean;
   /** Whether the last request, perhaps from before a reload, has no response. */

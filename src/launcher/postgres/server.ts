@@ -30,9 +30,9 @@ export interface PostgresOptions {
   readonly say: (line: string) => void;
   /** Aborts the start, and leaves nothing running. */
   readonly signal?: AbortSignal;
-  /** Called with the cluster's folder before the server starts. */
+  /** This callback gets the cluster's folder before the server starts. */
   readonly onFolder?: (folder: string) => Promise<void>;
-  /** Called as soon as the process exists, before it is ready. */
+  /** This callback gets the process as soon as it exists, before it is ready. */
   readonly onChild?: (child: Child) => Promise<void>;
   /** Further settings, `name=value`. */
   readonly settings?: readonly string[];

@@ -35,7 +35,10 @@ export interface Child {
   readonly stop: (signal: NodeJS.Signals, graceMs: number) => Promise<Exit>;
 }
 
-/** Enough for a process's startup messages and its last error. A log of several weeks would not fit into a string. */
+/**
+ * This much output is enough for a process's startup messages and its last error. A log of several weeks would not fit
+ * into a string.
+ */
 const MAX_OUTPUT_BYTES = 65_536;
 
 async function endOf(path: string, begin: number): Promise<string> {

@@ -3,7 +3,7 @@ import type { Child } from './child.js';
 /** pino's level of a fatal line. */
 const FATAL = 60;
 
-/** Enough for an error message and its advice. The log file has the rest. */
+/** This many lines are enough for an error message and its advice. The log file has the rest. */
 const LINES = 3;
 
 /** Why a process exited: its fatal log entry or else its last lines, followed by the path of its log. */

@@ -4,7 +4,7 @@ import type { ProcessName } from '../stack-file.js';
 import type { Child, Exit } from './child.js';
 import { exitReason } from './exit-reason.js';
 
-/** Short enough for a quick recovery, and long enough that a crash loop uses little CPU. */
+/** The delay is short enough for a quick recovery, and long enough that a crash loop uses little CPU. */
 const RESTART_DELAY_MS = 1_000;
 
 /** Caps the backoff, so that a process returns soon after the cause is fixed. */

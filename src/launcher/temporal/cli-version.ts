@@ -2,7 +2,7 @@ import { run } from '../process/exec.js';
 import type { OldestServer } from './cli-options.js';
 
 export interface CliVersions {
-  /** Not reliable: a build from source, such as conda-forge's, reports `0.0.0-DEV`. */
+  /** The CLI's own version. It is not reliable: a build from source, such as conda-forge's, reports `0.0.0-DEV`. */
   readonly version: string;
   readonly serverVersion: string;
 }

@@ -57,7 +57,7 @@ export interface TemporalOptions {
   readonly dynamicConfig?: readonly string[];
   /** Aborts the start, and leaves nothing running. */
   readonly signal?: AbortSignal;
-  /** Called as soon as the process exists, before it is ready. */
+  /** This callback gets the process as soon as it exists, before it is ready. */
   readonly onChild?: (child: Child) => Promise<void>;
   /** The server's environment. `GOGC` is added to it. */
   readonly env: Readonly<Record<string, string>>;
@@ -108,7 +108,7 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
 async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<void>> {
   const { dbFilename: path } = options;
   if (path === undefined) return () => Promise.resolve();
-  // At each restart too, because the binary may have been replaced.
+  // This check runs at each restart too, because the binary may have been replaced.
   const oldest = await oldestServerFor(path, options.logFile);
   const { serverVersion } = await versionsOf(options.cliPath, oldest);
   const mark = unfinishedMark(path);
@@ -154,7 +154,7 @@ async function serverArguments(options: TemporalOptions): Promise<readonly strin
       ? []
       : [
           ...['--db-filename', options.dbFilename],
-          // As durable as the default journal, at half the cost.
+          // These settings are as durable as the default journal, at half the cost.
           ...['--sqlite-pragma', 'journal_mode=WAL', '--sqlite-pragma', 'synchronous=FULL'],
           // An order changes dozens of B-trees and pages are written whole, so use 1 kB pages instead of 4 kB. The
           // driver applies pragmas in name order, and the quotes sort this one before journal_mode. An existing

@@ -27,9 +27,9 @@ interface MirrorDependencies {
 export interface BoundMirror {
   readonly mirror: PaymentMirror;
   readonly updates: PaymentUpdates;
-  /** Undefined without the capability `changes`. */
+  /** The duplicate guard, which needs the capability `changes`. */
   readonly guard: DuplicateGuard | undefined;
-  /** Undefined without that capability too. */
+  /** The check before a commit, which needs the capability `changes` too. */
   readonly checkCommit: CommitCheck | undefined;
   /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
   readonly follow: (signal: AbortSignal) => Promise<void>;

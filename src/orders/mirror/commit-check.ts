@@ -17,7 +17,7 @@ export interface Commit {
   readonly id: string;
   readonly workflowId: string;
   readonly steps: readonly StepRecord[];
-  /** Of the workflow. */
+  /** The parts of the workflow's input that the check needs. */
   readonly start: {
     readonly limits: Limits;
     readonly stepExecution?: StepExecution;

@@ -13,7 +13,7 @@ import type { RefundRow } from '../store/refund-rows.js';
 interface Topic {
   readonly subject: string;
   readonly state: string;
-  /** Absent for a state that sends no event. */
+  /** The event that this state sends, if any. */
   readonly event?: { readonly type: string; readonly data: OrderDocument | RefundDocument };
 }
 

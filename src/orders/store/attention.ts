@@ -29,7 +29,7 @@ const WAITING_STEP = `'$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`;
 
 export const isWaitingRow = (row: string): string => `${row}.steps @? ${WAITING_STEP}`;
 
-/** As `declaredNameOf`. */
+/** Returns the SQL equivalent of `declaredNameOf`. */
 const declaredName = (name: string): string => `split_part(${name}, '#', 1)`;
 
 const asJson = (value: object): string => `${pg.escapeLiteral(JSON.stringify(value))}::jsonb`;

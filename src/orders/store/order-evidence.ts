@@ -19,7 +19,7 @@ export interface RecordEvidence {
   readonly createdAt: Date;
   readonly completedAt: Date | null;
   readonly expiresAt: Date | null;
-  /** By the database's clock. */
+  /** Whether the record has expired, by the database's clock. */
   readonly isExpired: boolean;
 }
 

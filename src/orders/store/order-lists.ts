@@ -18,7 +18,7 @@ export interface ListPosition {
 
 /** An order must meet every condition that is given. */
 export interface ListFilter {
-  /** Undefined for the orders of all tenants. */
+  /** The tenant, or undefined for the orders of all tenants. */
   readonly tenant: string | undefined;
   readonly status?: SagaStatus | undefined;
   /** Whether the order's `attention` has a value. */
@@ -58,7 +58,7 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
 
   async function rowsOf({ q, search, tenant }: ListFilter, values: readonly unknown[]) {
     if (q === undefined && search === undefined) return pool.query<ListRow>(sql.page, [...values]);
-    // Like an order's URL, its id may come in any case.
+    // An order's id may come in any case, as it may in a URL.
     const orderId = q?.toLowerCase().replace(/^ord-/, 'ORD-');
     const withQ = [...values, q, orderId, await workflowIds(q === undefined ? [] : [q], tenant)];
     if (search === undefined) return pool.query<ListRow>(sql.exact, withQ);

@@ -8,9 +8,9 @@ import { NEVER_DUE } from './payments.js';
 
 export interface PeriodFilter {
   readonly from: Date;
-  /** Exclusive. */
+  /** The period ends just before this time. */
   readonly to: Date;
-  /** Undefined for all tenants. */
+  /** The tenant, or undefined for all tenants. */
   readonly tenant: string | undefined;
   /** The orders whose money has changed without their knowing. */
   readonly alsoChanged?: readonly string[];

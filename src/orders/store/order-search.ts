@@ -66,7 +66,7 @@ interface Found {
   readonly grams?: readonly number[];
 }
 
-/** For the alias `s`. Postgres evaluates the functions once, when it plans the call. */
+/** Returns the search condition for the alias `s`. Postgres evaluates the functions once, when it plans the call. */
 const matches = (
   isCandidate = 'true',
 ): string => `(s.wholes @> array[search_digest(search_fold($14))]

@@ -41,7 +41,7 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
     /** @returns undefined also for another tenant's order. */
     read: (tenant: string, orderId: string) =>
       first(`${readOne} and o.tenant = $2`, [orderId, tenant]),
-    /** For operators. */
+    /** Reads an order for an operator. */
     readOfAnyTenant: (orderId: string) => first(readOne, [orderId]),
     /** The open orders of all tenants. It reads their index, and few rows unless many wait for a customer. */
     countByStatus: async (): Promise<readonly OpenOrderCount[]> =>

@@ -10,7 +10,7 @@ import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 import { toOwnRefund } from './refund-rows.js';
 
-/** By subject, the states that events have reported, oldest first. */
+/** The states that events have reported for each subject, oldest first. */
 export type Announced = Readonly<Record<string, readonly string[]>>;
 
 export interface MirrorState {
@@ -58,7 +58,10 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       };
     },
 
-    /** The caller holds the order's lock. @param order with the record to store, and the money that follows from it. */
+    /**
+     * The caller holds the order's lock.
+     * @param order the order with the record to store, and the money that follows from it.
+     */
     async save(
       tx: Queryable,
       { id, payment, money }: OrderRow & { readonly payment: PaymentRecord },
@@ -128,7 +131,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
   };
 }
 
-/** For the alias `o`. */
+/** SQL for a digest of the open sagas of the order with the alias `o`. */
 const OPEN_STATE = `(
   select case when bool_or(s.status not in ('confirmed', 'cancelled'))
     then md5(string_agg(concat(s.status, jsonb_path_query_array(s.steps, '$[*].state'),

@@ -55,7 +55,7 @@ export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p
 export interface DuplicateWarning {
   /** The provider's ids of the dashboard refunds. */
   readonly refundIds: readonly string[];
-  /** By Postgres's clock. */
+  /** The time of the warning, by Postgres's clock. */
   readonly at: string;
   /** How many retries operators had stored by then. */
   readonly retries: number;

@@ -15,7 +15,7 @@ export function createRefundStore(pool: pg.Pool) {
   const list = async (db: Queryable, sql: string, values: unknown[]): Promise<RefundRow[]> =>
     (await db.query<Columns>(sql, values)).rows.map(toRefundRow);
   return {
-    /** Oldest first. */
+    /** Lists an order's refunds, oldest first. */
     ofOrder: (tenant: string, orderId: string) => list(pool, OF_ORDER, [tenant, orderId]),
 
     /** The same under the order's lock, so that no other refund is added until the transaction ends. */
@@ -32,7 +32,7 @@ export function createRefundStore(pool: pg.Pool) {
     /**
      * Notes that a refund which the service has made did not reach the customer.
      *
-     * @param isOwedAgain for a resolved refund that has followed the provider.
+     * @param isOwedAgain true for a resolved refund that has followed the provider.
      * @returns false if nothing changed.
      */
     async markFailedLater(
@@ -74,7 +74,7 @@ const OF_ORDER = `
 
 const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
 
-/** Written to match the index `order_refunds_open`. */
+/** This condition is written to match the index `order_refunds_open`. */
 const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is true`;
 
 const NEEDING_ATTENTION = `

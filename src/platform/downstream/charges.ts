@@ -24,7 +24,7 @@ const TIMEOUT_MS = 5_000;
 
 const MaybeText = Type.Optional(TextOrNull);
 
-/** More lenient than the contract: a field may be absent if it can be null, or if no order uses it. */
+/** This schema is more lenient than the contract: a field may be absent if it can be null, or if no order uses it. */
 const View = Type.Object({
   ...MoneySchema.properties,
   version: Type.Integer(),
@@ -73,9 +73,12 @@ export const isLastingFailure = (error: unknown): boolean =>
 export interface ChargeStatus {
   readonly isPending: boolean;
   readonly nextAction: NextAction | null;
-  /** By downstream key, the failure code of each refund that has failed. */
+  /** The failure code of each refund that has failed, by downstream key. */
   readonly failedRefunds: ReadonlyMap<unknown, string | undefined>;
-  /** As `paymentViewOf`. It is parsed on demand, because only the capability `changes` defines its fields. */
+  /**
+   * Returns the payment's view, as `paymentViewOf` does. It is parsed on demand, because only the capability `changes`
+   * defines its fields.
+   */
   readonly view: () => PaymentView | undefined;
 }
 

@@ -12,11 +12,11 @@ import type { OutboundProxy, Service } from './service.js';
 
 export interface ServiceCall {
   readonly method: 'GET' | 'POST' | 'PUT';
-  /** Appended to the service's URL. It may have a query. */
+  /** The path is appended to the service's URL. It may have a query. */
   readonly path: string;
-  /** Sent as `Idempotency-Key`. */
+  /** The value of the `Idempotency-Key` header. */
   readonly key?: string | undefined;
-  /** Sent as JSON. */
+  /** The body is sent as JSON. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -53,7 +53,7 @@ function redirectOf(
 ): URL | undefined {
   if (location?.origin !== url.origin) return undefined;
   if (status === 307 || status === 308) return location;
-  // Django and Apache send these for a path without its slash.
+  // Django and Apache send 301 or 302 for a path without its slash.
   const addsSlash =
     (status === 301 || status === 302) &&
     location.pathname === `${url.pathname}/` &&
@@ -61,7 +61,7 @@ function redirectOf(
   return addsSlash ? new URL(`${location.origin}${location.pathname}${url.search}`) : undefined;
 }
 
-/** With the service's own query. */
+/** Returns the URL's query, with that of the service's setting added. */
 function searchOf({ query = '' }: Service, { search }: URL): string {
   return search.includes(query) ? search : `${search}${search === '' ? '?' : '&'}${query}`;
 }

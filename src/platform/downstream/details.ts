@@ -6,7 +6,7 @@ const MAX_DETAILS_BYTES = 2_048;
 /** Says why a value is unusable, such as "is not an object". @returns undefined for a usable one. */
 export type FlawOf = (value: unknown) => string | undefined;
 
-/** For any declared detail. */
+/** Says why a value cannot be a declared detail, or returns undefined. */
 export function flawOfValue(value: unknown): string | undefined {
   if (Buffer.byteLength(JSON.stringify(value)) > MAX_DETAILS_BYTES)
     return `has more than ${MAX_DETAILS_BYTES} bytes`;
@@ -25,7 +25,7 @@ function flawOfParts(value: unknown): string | undefined {
     .find(Boolean);
 }
 
-/** For the two fields of a service in `ORDER_CHECKS` or `ORDER_STEPS`. */
+/** The stricter checks for the two fields of a service in `ORDER_CHECKS` or `ORDER_STEPS`. */
 export const SHOP_FIELD_FLAWS = {
   details: (value) =>
     typeof value === 'object' && !Array.isArray(value) ? flawOfValue(value) : 'is not an object',

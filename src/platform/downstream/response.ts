@@ -12,7 +12,7 @@ export type Body = Readonly<Record<string, unknown>>;
 
 export interface ServiceResponse {
   readonly status: number;
-  /** Undefined unless the body is JSON with only one reading. */
+  /** The parsed body, if it is JSON with only one reading. */
   readonly json: unknown;
   /** `json` if that is an object. An empty body counts as an empty object. */
   readonly body: Body | undefined;
@@ -47,7 +47,7 @@ export async function readResponse(
 ): Promise<ServiceResponse> {
   const header = (name: string): string => [...new Set([headers[name] ?? []].flat())].join().trim();
   const bytes = await decompress(await readBytes(stream), header('content-encoding'));
-  // Not fatal: a title in Latin-1 changes none of the fields that are read.
+  // Decoding is lenient: a title in Latin-1 changes none of the fields that are read.
   const text = bytes && decodeText(bytes, { fatal: false });
   const json = text === undefined ? undefined : parseUnambiguous(text);
   const body = text?.trim() === '' ? {} : isObject(json) ? json : undefined;

@@ -13,14 +13,14 @@ export interface OutboundProxy {
 export interface Service {
   /** Safe to print: it has no credentials and no query. */
   readonly url: string;
-  /** Sent as a bearer token. */
+  /** The bearer token. */
   readonly token: string | undefined;
   /** `user:password`, sent as Basic authentication. */
   readonly login?: string;
-  /** Added to every call, without its `?`. Some gateways take their key there. */
+  /** The query that is added to every call, without its `?`. Some gateways take their key there. */
   readonly query?: string;
   readonly proxy?: OutboundProxy | undefined;
-  /** Sent as `Order-Saga-Tenant`. Set it for every call about an order. */
+  /** The value of the `Order-Saga-Tenant` header. Set it for every call about an order. */
   readonly tenant?: string | undefined;
 }
 
@@ -70,7 +70,7 @@ export function toService(
   };
 }
 
-/** Lower case wins, as in curl. */
+/** Reads the proxy variables. Those in lower case win, as in curl. */
 export function readProxy({ text, reject }: Variables): OutboundProxy {
   const nameOf = (name: string): string => (text(name.toLowerCase()) ? name.toLowerCase() : name);
   const address = (name: string): string => {
@@ -90,7 +90,7 @@ export function readProxy({ text, reject }: Variables): OutboundProxy {
   return { httpProxy, httpsProxy, noProxy: text(nameOf('NO_PROXY')) ?? '' };
 }
 
-/** For text that a service has sent: an error page may repeat the request's credentials. */
+/** Removes the credentials from text that a service has sent, because an error page may repeat them. */
 export function withoutSecrets({ token, login = '', query = '' }: Service, text: string): string {
   const parameters = [...query.split('&'), ...new URLSearchParams(query).values()];
   const secrets = [token ?? '', Buffer.from(login).toString('base64'), ...login.split(/:(.*)/s)];

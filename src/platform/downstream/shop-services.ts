@@ -15,7 +15,7 @@ export interface ShopService extends Service {
   readonly name: string;
   /** Open orders can still call it, and new orders do not plan it. */
   readonly isRetired?: true;
-  /** Of the forward call: the slash at the end of the URL, if it has one. Django, for one, needs it. */
+  /** The forward call's path: `/` if the configured URL ends in a slash, and otherwise empty. Django, for one, needs it. */
   readonly path: string;
 }
 

@@ -39,7 +39,7 @@ const NEGATION = /^(?:not?|non|never|without|zero)$/;
 /** In a step's 201, any other negation is a state of what it has created, as in `not_awarded` or `NOT_PAID`. */
 const FAILS_IF_NEGATED = /^(?:approved|accepted|allowed|authori[sz]ed|ok|successful)$/;
 
-/** For a state without its separators. */
+/** Matches a state that means "still waiting", once its separators are removed. */
 const WAITS =
   /^(?:pending|waiting|awaiting)|^(?:processing|queued|inprogress|inreview|underreview|onhold)$/;
 
@@ -109,7 +109,10 @@ function contradictingField(body: Body, kind: ShopStepKind, status: number): str
   );
 }
 
-/** Such as `NO_ERROR`, and `{ code: 0, message: "" }`, which is how Go writes an empty struct. */
+/**
+ * Whether an error field means "no error", such as `NO_ERROR`, and `{ code: 0, message: "" }`, which is how Go writes
+ * an empty struct.
+ */
 const reportsNoError = (error: unknown): boolean =>
   /^(?:no_error|ok)$/i.test(textOf(error)) || hasOnlyEmptyValues(error);
 
@@ -118,7 +121,7 @@ const hasOnlyEmptyValues = (value: unknown): boolean =>
     ? Object.values(value).every(hasOnlyEmptyValues)
     : EMPTY.test(textOf(value));
 
-/** Such as `declined`, `["declined"]` and `{ type: "declined" }`. */
+/** Returns the states in a value such as `declined`, `["declined"]` and `{ type: "declined" }`. */
 function statesIn(value: unknown): string[] {
   if (typeof value !== 'object' || value === null) return [textOf(value)];
   const inner: unknown[] = Array.isArray(value)
@@ -127,7 +130,10 @@ function statesIn(value: unknown): string[] {
   return inner.filter((one) => typeof one === 'string');
 }
 
-/** Such as `declined`, `cardDeclined` and `NOT_APPROVED`, but not `no-error` or `error_free`. */
+/**
+ * Whether a state contradicts a success. `declined`, `cardDeclined` and `NOT_APPROVED` do, but `no-error` and
+ * `error_free` do not.
+ */
 function contradicts(state: string, kind: ShopStepKind, status: number): boolean {
   if (WHOLE_FAILURES.test(state)) return true;
   const words = wordsOf(state).filter((word) => word !== 'yet');

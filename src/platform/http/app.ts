@@ -29,8 +29,8 @@ import { headProblemOf } from './well-formed.js';
  */
 const REQUEST_TIMEOUT_MS = 10_000;
 /**
- * Longer than a load balancer's idle timeout, so that the balancer closes first. Some balancers use one timeout for
- * idle connections and for responses, and a response may take 75 s.
+ * This timeout is longer than a load balancer's idle timeout, so that the balancer closes first. Some balancers use one
+ * timeout for idle connections and for responses, and a response may take 75 s.
  */
 const KEEP_ALIVE_TIMEOUT_MS = 120_000;
 
@@ -141,7 +141,7 @@ export function createHttpApp(
     if (!routes.has(route.url)) routes.set(route.url, route);
   });
   addRoutes(app);
-  // Registered last, so it loads after every route is known.
+  // This plugin is registered last, so it loads after every route is known.
   void app.register((scope, _options, done) => {
     for (const [url, { config }] of [...routes]) rejectOtherMethods(scope, url, config);
     done();
@@ -153,7 +153,7 @@ export function createHttpApp(
  * Adds the 405 responses of a path. It asks the router for the allowed methods, because `onRoute` misses some routes
  * of plugins.
  *
- * @param config of the path's first route, so that hooks which read it, such as a rate limit, treat a 405 alike.
+ * @param config the config of the path's first route, so that hooks which read it, such as a rate limit, treat a 405 alike.
  */
 function rejectOtherMethods(
   app: FastifyInstance,

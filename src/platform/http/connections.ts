@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { HttpApp } from './app-type.js';
 import type { Problem } from './problem.js';
 
-/** About 200 MB if each has sent a request. Further connections get a 503. */
+/** This many connections take about 200 MB if each has sent a request. Further connections get a 503. */
 export const MAX_CONNECTIONS = 10_000;
 
 /** How many connections above the limit get a 503. Node closes any further ones without a response. */

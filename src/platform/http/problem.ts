@@ -14,7 +14,7 @@ export interface ProblemOptions {
   readonly detail?: string;
   /** More fields for the document, such as `orderId`. */
   readonly fields?: Readonly<Record<string, unknown>>;
-  /** Lower-case names. */
+  /** The response's headers, with names in lower case. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly cause?: unknown;
 }

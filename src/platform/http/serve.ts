@@ -10,9 +10,9 @@ export interface ServeOptions {
   readonly portVariable: string;
   /** Closes what the routes use, after the last request. */
   readonly close: () => Promise<void>;
-  /** Called at the first signal, before the server closes, to end the waiting requests. */
+  /** Ends the waiting requests. It runs at the first signal, before the server closes. */
   readonly drain?: () => void;
-  /** From the first signal to a hard exit. */
+  /** The time from the first signal to a hard exit. */
   readonly delayMs?: number;
 }
 
@@ -54,7 +54,7 @@ export async function serve(app: HttpApp, options: ServeOptions): Promise<void> 
  * A second signal is ignored. Ctrl-C reaches the whole process group, and npm and the launcher forward it, so one
  * keypress arrives several times. `close-with-grace` is not used because it always exits at the second signal.
  *
- * @param delayMs from the first signal to a hard exit.
+ * @param delayMs the time from the first signal to a hard exit.
  */
 function closeOnSignal(
   logger: FastifyBaseLogger,

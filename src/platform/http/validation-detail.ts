@@ -7,7 +7,7 @@ const MAX_VALUES = 12;
 /** An error with the fields that Ajv's `verbose` option adds. */
 type VerboseError = FastifySchemaValidationError & {
   readonly data?: unknown;
-  /** Set if the error is about a field's name. */
+  /** The field's name, if the error is about that name. */
   readonly propertyName?: string;
   readonly parentSchema?: { readonly properties?: object; readonly description?: string };
 };

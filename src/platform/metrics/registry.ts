@@ -14,7 +14,7 @@ new Gauge({
   registers: [registry],
 }).set({ version: VERSION }, 1);
 
-/** From a call on the same machine to the longest wait of a request. */
+/** The buckets range from a call on the same machine to the longest wait of a request. */
 export const DURATION_BUCKETS_SECONDS = [
   0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60,
 ];

@@ -6,14 +6,14 @@ import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 /** A request that gets no connection must fail with 503 instead of hanging. */
 export const CONNECT_TIMEOUT_MS = 3_000;
 
-/** About 10 MB. A longer queue would exceed the connect timeout anyway. */
+/** A full queue takes about 10 MB. A longer queue would exceed the connect timeout anyway. */
 const MAX_WAITING = 5_000;
 
 export interface PoolOptions {
   readonly connectionString: string;
   /** The maximum number of connections. */
   readonly max: number;
-  /** Shown in `pg_stat_activity`. */
+  /** The name that `pg_stat_activity` shows. */
   readonly applicationName: string;
   /** Receives the errors of idle connections, which no query reports. */
   readonly onIdleError: (error: Error) => void;

@@ -16,7 +16,10 @@ const SET_SESSION = `
  * Behind a pooler it does neither, because the next transaction may run on another session.
  */
 export class PooledClient extends DatabaseClient {
-  /** As when a certificate that the URL names cannot be read. A throw from the pool's callbacks would end the process. */
+  /**
+   * The constructor's error, as when a certificate that the URL names cannot be read. A throw from the pool's callbacks
+   * would end the process.
+   */
   private readonly invalid: Error | undefined;
 
   constructor(config?: pg.ClientConfig) {
@@ -30,7 +33,7 @@ export class PooledClient extends DatabaseClient {
 
   protected override async open(): Promise<void> {
     if (this.invalid !== undefined) throw this.invalid;
-    // First, because a loss may arrive in the same packet as the login. The next query reports it.
+    // The listener comes first, because a loss may arrive in the same packet as the login. The next query reports it.
     this.on('error', () => undefined);
     await super.open();
     try {

@@ -13,7 +13,7 @@ const TIMEOUT_MS = 2_000;
 
 const NO_RESPONSE = `no response within ${TIMEOUT_MS} ms`;
 
-/** By SQLSTATE. A driver's own message may name hosts and users, and probes need no token. */
+/** The causes of a failure, by SQLSTATE. A driver's own message may name hosts and users, and probes need no token. */
 const CAUSES: Readonly<Record<string, string>> = {
   '28000': 'rejects the login',
   '28P01': 'rejects the login',

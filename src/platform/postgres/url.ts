@@ -4,7 +4,7 @@ import { DATABASES } from '../settings/servers.js';
 
 const SYSTEM_ROOTS = /(?<=[?&]sslrootcert=)system(?=&|$)/;
 
-/** Such as Prisma's `schema`, JDBC's `currentSchema` and pgx's `search_path`. */
+/** Matches a parameter that names a schema, such as Prisma's `schema`, JDBC's `currentSchema` and pgx's `search_path`. */
 const SCHEMA_PARAMETER = /schema|search.?path/i;
 
 /**

@@ -12,7 +12,7 @@ import { ALL_SERVERS } from './setting.js';
 import type { Section, Setting } from './setting.js';
 import { LOGS_AND_METRICS, TRACES } from './telemetry.js';
 
-/** By their headings in `.env.example`. */
+/** The sections of settings, by their headings in `.env.example`. */
 export const SECTIONS: Readonly<Record<string, Section>> = {
   Listening: LISTENING,
   'Behind a reverse proxy (docs/deployment.md)': REVERSE_PROXY,

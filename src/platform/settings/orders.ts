@@ -20,7 +20,7 @@ import {
 /** The longest delay of a Node timer, about 24 days, less the minute that a shutdown may add to it. */
 const milliseconds = (fallback: number) => integer(fallback, 1, 2_147_483_647 - 60_000);
 
-/** At most a year. */
+/** Declares a number of seconds, of at most a year. */
 const seconds = (fallback: number) => integer(fallback, 1, 31_536_000);
 
 /** 14 days. */

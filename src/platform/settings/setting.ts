@@ -23,7 +23,7 @@ interface Usage {
 export interface Setting extends Usage {
   /** The environment variable. */
   readonly name: string;
-  /** As a user would write it. Undefined if there is none, or if it depends on other settings. */
+  /** The default, as a user would write it. Undefined if there is none, or if it depends on other settings. */
   readonly default?: string | undefined;
 }
 

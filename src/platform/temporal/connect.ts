@@ -76,7 +76,7 @@ export function connectTemporal(config: TemporalConfig): Temporal {
       'grpc.keepalive_timeout_ms': KEEP_ALIVE_TIMEOUT_MS,
       'grpc.initial_reconnect_backoff_ms': FIRST_RECONNECT_MS,
       'grpc.max_reconnect_backoff_ms': MAX_RECONNECT_MS,
-      // By default it would keep calling the old address of a restarted container for 30 s.
+      // By default, gRPC would keep calling the old address of a restarted container for 30 s.
       'grpc.dns_min_time_between_resolutions_ms': FIRST_RECONNECT_MS,
       // gRPC uses http_proxy, but a corporate proxy cannot reach this machine's loopback address.
       ...(LOOPBACK.test(address) && { 'grpc.enable_http_proxy': 0 }),

@@ -7,7 +7,7 @@ import type { BoundWorkflow } from './bound-saga.js';
 import { startOptionsOf, toStored } from './options.js';
 import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
 import type { Recovered } from './recovery/recovery.js';
-import { createStart } from './start/idempotent-start.js';
+import { createRecoveringStart } from './start/idempotent-start.js';
 import type { StartResult } from './start/idempotent-start.js';
 import { createSubmit } from './start/submit.js';
 import { callEngine } from './temporal/calls.js';
@@ -18,7 +18,10 @@ import type { Found, WorkflowStart } from './temporal/runs.js';
 export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   /** Default: 201 `{id, result}`. */
   response(result: Result, ids: Ids): HttpResponse;
-  /** For a workflow that failed, timed out, or was cancelled or terminated. Default: 500 `{id, status}`. */
+  /**
+   * Makes the response for a workflow that failed, timed out, or was cancelled or terminated. Default: 500 `{id,
+   * status}`.
+   */
   failure(error: WorkflowFailedError, ids: Ids): HttpResponse;
 }
 
@@ -40,7 +43,7 @@ export function bindWorkflow<Input, Result = unknown>(
   const definition = { workflow: workflowType, cancelReason: FAILED, idField: 'id' };
   const options = startOptionsOf<Input>(definition, given);
   const { client, store, taskQueue, limits } = options;
-  const startOrRecover = createStart(workflowType, options, recover);
+  const startOrRecover = createRecoveringStart(workflowType, options, recover);
 
   const bound = {
     definition,

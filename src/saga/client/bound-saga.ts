@@ -18,7 +18,7 @@ import type { KeyedRequest } from '../postgres/records.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
 import type { Changed } from '../postgres/step-writer.js';
 import type { SagaOptions, StartOptions } from './options.js';
-import type { OutcomeToSave, OnCommit } from './recovery/outcomes.js';
+import type { OutcomeToSave, OnCommit } from './outcomes.js';
 import type { Recovered } from './recovery/recovery.js';
 import type { HistoryFacts, HistoryOptions } from './recovery/sync-from-history.js';
 import type { RowOptions, StartResult } from './start/idempotent-start.js';
@@ -40,7 +40,7 @@ export type BoundSaga<Input = AnyInput, Result = unknown> = Submitting<Input> &
 /** Starts a plain workflow at most once per key. */
 export type BoundWorkflow<Input = AnyInput> = Submitting<Input> & {
   definition: { workflow: string; cancelReason: string; idField: string };
-  /** As they were given, with their defaults. */
+  /** The options as they were given, with their defaults. */
   options: StartOptions<Input>;
   /** @internal */
   start(request: KeyedRequest, inputOf: (id: string) => Input): Promise<StartResult>;
@@ -80,7 +80,7 @@ type Reading<Input, Result> = {
    */
   list(filter?: ListFilter): Promise<readonly SagaView<Input, Result>[]>;
 
-  /** As `list({ attention: true })`, but oldest first. */
+  /** Lists the same sagas as `list({ attention: true })`, but oldest first. */
   needingAttention(limit?: number): Promise<readonly SagaView<Input, Result>[]>;
 };
 
@@ -91,7 +91,7 @@ type Reading<Input, Result> = {
 export type SagaRuntime<Input = AnyInput> = Internals<Input> & {
   definition: SagaDefinition<Input>;
 
-  /** As they were given, with their defaults. */
+  /** The options as they were given, with their defaults. */
   options: SagaOptions<Input>;
 
   /**
@@ -160,7 +160,10 @@ type Internals<Input> = {
     saga: Omit<SagaInstance, 'input'>,
     options?: HistoryOptions,
   ) => Promise<HistoryFacts>;
-  /** @internal */
+  /**
+   * Stores in the saga's row what its histories say. This is `storeHistoryFacts`, under its released name.
+   * @internal
+   */
   recall: (
     saga: Omit<SagaInstance, 'input'>,
     options?: HistoryOptions,

@@ -27,7 +27,7 @@ export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
-  { recall, leasedCalls }: HistorySync,
+  { storeHistoryFacts, leasedCalls }: HistorySync,
   { sendActions }: Signals,
 ) {
   return {
@@ -80,7 +80,7 @@ export function createOperatorActions<Input>(
       // The row may come from a backup. A retry is harmless, but a resolve must know of a call that has succeeded since.
       const isStored =
         (action === 'retry' && (await add(false))) ||
-        (await add(await succeedsInTime(recall(row))));
+        (await add(await succeedsInTime(storeHistoryFacts(row))));
       if (isStored) await succeedsInTime(deliver(row, action));
       return isStored;
     },

@@ -85,14 +85,15 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
    * The final response. It must be pure: whoever ends the saga, also a repair, stores the same bytes.
    * Default: 201 `{id, status, result}`, or 422 `{id, status, reason}`.
    *
-   * @param steps as they are stored with the outcome. Use only their `details`: times and attempts differ in a repair.
+   * @param steps the steps as they are stored with the outcome. Use only their `details`: times and attempts differ in
+   * a repair.
    */
   response(
     outcome: SagaOutcome<Result>,
     saga: WithInput<Input>,
     steps: readonly StepRecord[],
   ): HttpResponse;
-  /** In place of `mintId`: derives the id from the key, so that it outlives the key's record and its workflow. */
+  /** Derives the id from the key, so that it outlives the key's record and its workflow. It replaces `mintId`. */
   deriveId?(record: RecordRef): string;
   /** `local` tries each forward step as a local activity first. Default `regular`. It applies to new workflows. */
   readonly stepExecution?: StepExecution;
@@ -124,7 +125,7 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
    */
   readonly isLevel5?: () => Promise<boolean>;
   /**
-   * By declared step, in place of its `wait.deadlineSeconds`. Only workflows with that flag get it.
+   * Replaces `wait.deadlineSeconds`, by declared step. Only workflows with that flag get it.
    * @internal
    */
   readonly waitSecondsByStep?: Readonly<Record<string, number>>;

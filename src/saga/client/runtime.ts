@@ -4,17 +4,17 @@ import type { KeyedRequest } from '../postgres/records.js';
 import type { SagaRuntime } from './bound-saga.js';
 import { createOperatorActions } from './operator.js';
 import type { SagaOptions } from './options.js';
-import { createOutcomes } from './recovery/outcomes.js';
-import type { OnCommit } from './recovery/outcomes.js';
+import { createOutcomes } from './outcomes.js';
+import type { OnCommit } from './outcomes.js';
 import { createRecovery } from './recovery/recovery.js';
 import { createHistorySync } from './recovery/sync-from-history.js';
-import { createStart } from './start/idempotent-start.js';
+import { createRecoveringStart } from './start/idempotent-start.js';
 import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
 import { lookUp } from './temporal/runs.js';
 import { createSignals } from './temporal/signals.js';
 import { workflowOptions } from './temporal/workflow-options.js';
 
-/** What starts, recovers and ends the sagas of one definition. */
+/** Makes the functions that start, recover and end the sagas of one definition. */
 export function createRuntime<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
@@ -25,7 +25,7 @@ export function createRuntime<Input>(
   const signals = createSignals(definition, options);
   const outcomes = createOutcomes(definition, options, histories, onCommit);
   const recover = createRecovery(definition, options, outcomes, histories, signals);
-  const startOrRecover = createStart(definition.workflow, options, recover);
+  const startOrRecover = createRecoveringStart(definition.workflow, options, recover);
 
   return {
     definition,
@@ -33,7 +33,7 @@ export function createRuntime<Input>(
     ...outcomes,
     ...createOperatorActions(definition, options, recover, histories, signals),
     recover,
-    recall: histories.recall,
+    recall: histories.storeHistoryFacts,
     readHistories: histories.readHistories,
     plannedSteps: histories.plannedSteps,
     releaseOtherRuns: signals.releaseOtherRuns,

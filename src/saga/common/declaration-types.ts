@@ -120,7 +120,7 @@ export type CheckedSteps<Activities, Steps> = string extends keyof Steps
 export type TypedSaga<Input, Activities, Steps, Result = unknown> = SagaDefinition<Input> & {
   readonly steps: Steps;
   readonly afterCommit?: TypedAfterCommit<Input, Activities, Result>;
-  /** Never set. These two carry types to `openSaga` and `bindSaga`. */
+  /** `activities` and `result` are never set. These two carry types to `openSaga` and `bindSaga`. */
   readonly activities?: Activities;
   readonly result?: Result;
 };

@@ -46,7 +46,7 @@ type ForwardSteps<Input, Activities> = Readonly<
       {
         [Name in keyof Activities & string]: {
           readonly run: Name;
-          /** For the test kit: the step has no effect to measure. */
+          /** Tells the test kit that the step has no effect to measure. */
           readonly compensate?: false;
           /** @param item the id from `each`, or empty. */
           input(input: Input, item: string): ActivityInput<Activities[Name]>;

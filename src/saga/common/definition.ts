@@ -44,7 +44,7 @@ export interface StepDefinition<Input> {
   readonly run: string;
   /** The activity that compensates it. It must also block a forward call that arrives later. */
   readonly compensate?: string;
-  /** Set for a step that was declared with `compensate: false`. */
+  /** True for a step that was declared with `compensate: false`. */
   readonly hasNoEffect?: boolean;
   /**
    * Depends only on the saga's input, the key and the item, because a step that timed out has no result.
@@ -53,7 +53,7 @@ export interface StepDefinition<Input> {
   compensationInput?(input: Input, stepKey: string, item?: string): object;
   /** Also compensates the step after its own rejection. Set it if a rejected call can leave an effect. */
   readonly compensateRejected?: boolean;
-  /** In place of `compensate`: an earlier step whose compensation also reverses and blocks this one. */
+  /** An earlier step whose compensation also reverses and blocks this one. It replaces `compensate`. */
   readonly compensatedBy?: string;
   /** The activity's input, in a forward-only saga. */
   input?(input: Input, item?: string): object;
@@ -63,7 +63,7 @@ export interface StepDefinition<Input> {
   each?(input: Input): readonly string[];
   /** If the step fails, it is compensated at once and the saga goes on. Its result is then undefined. */
   readonly optional?: boolean;
-  /** In place of the saga's limits. */
+  /** Replaces the saga's limits for this step. */
   readonly limits?: StepLimits;
   /** Lets the activity return `pending()`. At the deadline the saga is cancelled with the reason `{step}-expired`. */
   readonly wait?: StepWait;
@@ -93,11 +93,11 @@ export interface SagaDefinition<Input = unknown> {
   /** The types of the saga's workflow and of its repair workflow. */
   readonly workflow: string;
   readonly repair: string;
-  /** In the order in which the workflow runs them. */
+  /** The steps, in the order in which the workflow runs them. */
   readonly steps: Readonly<Record<string, StepDefinition<Input>>>;
   /** Runs in this order after the commit, in a workflow of its own. It never changes the outcome. */
   readonly afterCommit?: Readonly<Record<string, AfterCommitStep<Input>>>;
-  /** Set by `defineForwardSaga`. */
+  /** True for a saga from `defineForwardSaga`. */
   readonly isForwardOnly?: boolean;
   /** The reason of a saga that was cancelled or terminated. */
   readonly cancelReason: string;

@@ -14,7 +14,7 @@ export const parseIdempotencyKey = (value: string): string | undefined => KEY.ex
 /**
  * Reads the `Idempotency-Key` from raw headers. Node joins repeated headers to `a, b`, which would hide a repeat.
  *
- * @param rawHeaders as in Node's `IncomingMessage`.
+ * @param rawHeaders names and values in turn, as in Node's `IncomingMessage`.
  * @throws what `toError` returns, if the key is missing, invalid or repeated.
  */
 export function idempotencyKeyOf(

@@ -7,7 +7,7 @@ export const ITEM_SEPARATOR = '#';
 /** Every write of a saga carries all its steps. */
 const MAX_ITEMS = 100;
 
-/** After percent-encoding. A key must fit the 255 ASCII characters of an `Idempotency-Key` header. */
+/** The longest item id, after percent-encoding. A key must fit the 255 ASCII characters of an `Idempotency-Key` header. */
 const MAX_ITEM_LENGTH = 128;
 
 type Steps<Input> = Pick<SagaDefinition<Input>, 'steps'>;

@@ -6,7 +6,7 @@ import type { Decision, Intervention, StepRecord, StepState } from './state.js';
 export interface SagaRef {
   readonly tenant: string;
   readonly id: string;
-  /** Of the saga's own workflow, also during a repair. */
+  /** The ID of the saga's own workflow, also during a repair. */
   readonly workflowId: string;
 }
 
@@ -61,11 +61,14 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
    */
   readonly isLevel5?: boolean;
   /**
-   * By declared step, in place of its `wait.deadlineSeconds`.
+   * Replaces `wait.deadlineSeconds`, by declared step.
    * @internal
    */
   readonly waitSecondsByStep?: Readonly<Record<string, number>>;
-  /** Set by the test kit, whose faults take time: the deadlines in `limits` also apply to steps that have their own. */
+  /**
+   * True if the deadlines in `limits` also apply to steps that have their own. The test kit sets it, because its faults
+   * take time.
+   */
   readonly hasFixedDeadlines?: boolean;
 }
 
@@ -90,13 +93,13 @@ export interface StepContext extends RunContext {
   readonly isPoll?: boolean;
   /** True for the step of a forward-only saga. Like a compensation, it is skipped once settled, and never aborted. */
   readonly isForwardOnly?: boolean;
-  /** For a compensation: what this run knows of the step's forward call. */
+  /** What this run knows of the step's forward call. Only a compensation gets it. */
   readonly stepState?: StepState;
   /** True for the compensation of a failed optional step. It comes before the decision, and must not follow one. */
   readonly isUndecided?: boolean;
   /** True if the attempt is to fail without a call, because the service seems to be down. */
   readonly isPostponed?: boolean;
-  /** For a local activity: whether the workflow has seen a cancel. */
+  /** Whether the workflow has seen a cancel. Only a local activity gets it. */
   readonly isCancelled?: boolean;
   /** Calls that earlier activities of this step have made, and that may have taken effect. */
   readonly earlierAttempts?: number;
@@ -111,7 +114,7 @@ export interface StepContext extends RunContext {
    */
   readonly canStartOver?: boolean;
   /**
-   * Set if the saga's function for the activity's input has thrown. The attempt then fails without a call.
+   * The error, if the saga's function for the activity's input has thrown. The attempt then fails without a call.
    * The outer `saga` is empty in that case, so that a worker of 0.1.0, which ignores this field, makes no call either.
    */
   readonly inputError?: { readonly saga: string; readonly message: string };
@@ -121,7 +124,7 @@ export interface StepContext extends RunContext {
 export interface StepResult {
   readonly attempts: number;
   readonly result?: unknown;
-  /** Set if the call was skipped, because an earlier run or an operator had settled it. */
+  /** The step's stored state, if the call was skipped because an earlier run or an operator had settled it. */
   readonly before?: Partial<StepRecord>;
 }
 
@@ -141,7 +144,7 @@ export interface Overflow {
   readonly delayMs: number;
   /** For how long the service has returned only 429, to all of the worker's calls or to this one. */
   readonly stalledMs: number;
-  /** Of this activity. */
+  /** How many attempts this activity has made before the one that overflowed. */
   readonly earlierAttempts: number;
 }
 
@@ -158,7 +161,7 @@ export interface StepAttempt {
   /** The tenant that the saga belongs to. */
   readonly tenant?: string;
   /**
-   * For a step of a forward-only saga: how often operators have retried it, and the rejections that end the saga.
+   * How often operators have retried a forward-only step, and the rejections that end its saga.
    * @internal
    */
   readonly retries?: { readonly count: number; readonly finalTypes: readonly string[] };
@@ -191,7 +194,7 @@ export const SAGA_FAILURES = {
   sagaCommitted: 'SagaCommitted',
   /** The step was still pending at its deadline. */
   waitExpired: 'WaitExpired',
-  /** For a payload codec that lacks a key. The saga then waits, and is neither compensated nor terminated. */
+  /** A payload codec throws this type if it lacks a key. The saga then waits, and is neither compensated nor terminated. */
   payloadUnreadable: 'PayloadUnreadable',
 } as const;
 

@@ -51,7 +51,7 @@ export interface StepRecord {
   readonly compensationStartedAt?: string;
   readonly compensationEndedAt?: string;
   readonly compensationLastError?: string;
-  /** Set on a resolved call that may have taken effect all the same. Check the service before settling it by hand. */
+  /** True for a resolved call that may have taken effect all the same. Check the service before settling it by hand. */
   readonly outcomeUnknown?: true;
   /** The fields that the step's definition lists in `details`, as its activities reported them. */
   readonly details?: Readonly<Record<string, unknown>>;
@@ -110,7 +110,7 @@ export const cancelledOutcome = (reason: string): SagaOutcome => ({
 /** The reason of a saga in which an operator settled a compensation. */
 export const RESOLVED_BY_OPERATOR = 'resolved-by-operator';
 
-/** Made once per saga, by a compare-and-set in Postgres. Whoever comes second follows it. */
+/** A decision is made once per saga, by a compare-and-set in Postgres. Whoever comes second follows it. */
 export type Decision =
   | { readonly decision: 'keep'; readonly result?: unknown }
   | {

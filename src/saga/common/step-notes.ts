@@ -6,11 +6,11 @@ import { DEADLINE_ERROR, storable } from './protocol.js';
 import { isFinal, withoutStaleErrors } from './state.js';
 import type { SagaStatus, StepRecord } from './state.js';
 
-/** By step name. */
+/** The workers' notes, by step name. */
 export type StepNotes = Readonly<Record<string, Partial<StepRecord>>>;
 
 /**
- * In place of a step's name: the note whose `lastError` says why the saga's workflow task keeps failing. Its `startedAt`
+ * The name of the note whose `lastError` says why the saga's workflow task keeps failing. Its `startedAt`
  * says since when, and its `state` is `stuck` once that has lasted too long for a deploy.
  * @internal
  */

@@ -3,7 +3,7 @@ import type { Limits, StepLimits, StepWait } from './definition.js';
 /** Temporal retries an activity after this long without a heartbeat, sooner than after the step timeout. */
 export const HEARTBEAT_TIMEOUT_MS = 6_000;
 
-/** About as long as a service takes to restart. */
+/** The first backoff is about as long as a service takes to restart. */
 export const FIRST_BACKOFF_MS = 500;
 
 /** The time that an attempt has, before its call, to read the saga's row. */
@@ -24,7 +24,10 @@ const MAX_BACKOFF_MS = 60_000;
 /** A delay must leave this much of the deadline for the next attempt. */
 const MIN_ATTEMPT_MS = 1_000;
 
-/** At most a tenth of the deadline: Temporal gives up early if the next delay would pass it. */
+/**
+ * Returns the longest backoff, which is at most a tenth of the deadline: Temporal gives up early if the next delay
+ * would pass it.
+ */
 export const maxBackoffMs = (deadlineMs = Infinity): number =>
   Math.min(MAX_BACKOFF_MS, Math.ceil(deadlineMs / 10));
 

@@ -4,7 +4,7 @@ import fastifyPlugin from 'fastify-plugin';
 import type { BoundSaga, BoundWorkflow } from '../client/bound-saga.js';
 import { defaultError } from '../client/start/problems.js';
 import type { StartProblem } from '../client/start/problems.js';
-import { answerOnce, isRepeated, keyedRequestOf } from '../client/start/respond.js';
+import { startAndRespond, isRepeated, keyedRequestOf } from '../client/start/respond.js';
 import type { AnswerOptions } from '../client/start/respond.js';
 import { createWaiting } from '../client/start/waiting.js';
 import { idempotencyKeyOf } from '../common/index.js';
@@ -15,7 +15,7 @@ import { feedsOf, keepWorkflows } from './upkeep.js';
 export type { StartProblem };
 
 export interface IdempotentStartOptions {
-  /** Keys are unique per tenant. Take it from the credentials, never from the body. */
+  /** Returns the tenant, within which keys are unique. Take it from the credentials, never from the body. */
   readonly tenantOf: (request: FastifyRequest) => string;
   /** The plain workflows that routes start. The plugin resumes them after a crash and purges their records. */
   readonly workflows?: readonly BoundWorkflow[];
@@ -23,7 +23,7 @@ export interface IdempotentStartOptions {
   readonly outcomes?: OutcomeFeed;
   /** How long a request without `Prefer` waits for the outcome before it gets 202. Default 10. */
   readonly waitSeconds?: number;
-  /** When it aborts, all waiting requests get 202. */
+  /** When this signal aborts, all waiting requests get 202. */
   readonly draining?: AbortSignal;
   /** Makes the error that the route throws. The default has a `statusCode` and `headers`. */
   readonly toError?: (problem: StartProblem) => Error;
@@ -31,9 +31,9 @@ export interface IdempotentStartOptions {
 }
 
 export interface StartOnceOptions<Input> extends AnswerOptions<Input> {
-  /** In place of `tenantOf`, for a caller who acts for a tenant. */
+  /** Replaces the result of `tenantOf`, for a caller who acts for a tenant. */
   readonly tenant?: string;
-  /** Keys are unique within it. Default: the method and the route, such as `POST:/trips`. */
+  /** The scope within which keys are unique. Default: the method and the route, such as `POST:/trips`. */
   readonly scope?: string;
 }
 
@@ -96,7 +96,7 @@ export const idempotentStart = fastifyPlugin(
       const onClose = (): void => disconnected.abort();
       if (this.raw.destroyed) onClose();
       this.raw.once('close', onClose);
-      const answer = await answerOnce(saga, request, inputOf, given, {
+      const answer = await startAndRespond(saga, request, inputOf, given, {
         prefer: this.request.headers['prefer'],
         waitSeconds,
         signal: disconnected.signal,

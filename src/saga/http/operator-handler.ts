@@ -11,9 +11,9 @@ export interface OperatorAccess {
   readonly action: 'list' | 'read' | (typeof CHANGES)[number];
   /** The saga's workflow type. */
   readonly saga: string;
-  /** Undefined for a list of all tenants. */
+  /** The tenant, or undefined for a list of all tenants. */
   readonly tenant: string | undefined;
-  /** Undefined for a list. */
+  /** The saga's id, or undefined for a list. */
   readonly id: string | undefined;
 }
 

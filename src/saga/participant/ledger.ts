@@ -9,7 +9,7 @@ export interface LedgerTables {
   /** One row per forward key, with `created_at`. Its column `kind` holds `appliedKind`, `refusal` or `void`. */
   readonly effects: string;
   readonly appliedKind: string;
-  /** At most one row per forward key. */
+  /** The table of compensations, with at most one row per forward key. */
   readonly compensations: string;
   /** Has `key text primary key` and `request jsonb`. Default `idempotency_keys`. */
   readonly keys?: string;

@@ -4,8 +4,8 @@ import type { StepAttempt } from '../common/index.js';
 const TYPE = 'NothingHappened';
 
 /**
- * For `run` of a `remoteStep` to throw if this call has definitely had no effect, and a later one may succeed.
- * The step is retried without waiting for `settleSeconds`. Earlier calls without a response stay in doubt.
+ * Makes the error for `run` of a `remoteStep` to throw if this call has definitely had no effect, and a later one may
+ * succeed. The step is retried without waiting for `settleSeconds`. Earlier calls without a response stay in doubt.
  *
  * @param retryAfterMs the delay that the party has asked for. Default: the step's backoff.
  * @example

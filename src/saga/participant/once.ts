@@ -59,7 +59,7 @@ export function applyOnce<Result>(
 /**
  * Compensates the effect of `stepKey` once. If the effect has not arrived, a tombstone blocks it from then on.
  *
- * @param db as for `applyOnce`.
+ * @param db a pool or a client, as for `applyOnce`.
  * @param compensate gets what the effect returned. It is not called if there is no effect.
  * @throws Error if the key belongs to another request, or the effect to another owner.
  * @example
@@ -112,8 +112,8 @@ async function atomically<T>(
 }
 
 /**
- * Not `inTransaction`, because `work` includes a user's callback. That may be slow, so there is no idle timeout. It may
- * also go on querying after it has thrown, so the connection is closed instead of reused.
+ * Runs a transaction without `inTransaction`, because `work` includes a user's callback. That may be slow, so there is
+ * no idle timeout. It may also go on querying after it has thrown, so the connection is closed instead of reused.
  */
 function onOwnConnection<T>(pool: pg.Pool, work: (tx: pg.ClientBase) => Promise<T>): Promise<T> {
   return borrow(pool, async (tx) => {

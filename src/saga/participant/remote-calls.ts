@@ -10,7 +10,7 @@ export interface RemoteRow {
   readonly request: string | null;
   readonly result: string | null;
   readonly rejection: string | null;
-  /** Since the first call. */
+  /** The seconds since the first call. */
   readonly age: number | null;
   /** For how much longer a call without a definite result may take effect. Null if there was no such call. */
   readonly doubt: number | null;

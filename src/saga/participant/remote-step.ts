@@ -40,7 +40,7 @@ export interface RemoteParty<Input, Result> {
     key: string,
     call: RemoteCall & { readonly input?: NoInfer<Input> | undefined },
   ): Promise<NoInfer<Result> | null | undefined>;
-  /** For how long the party answers a repeat of a key with the first booking. Default: it has no idempotency keys. */
+  /** For how long the party returns the first booking for a repeated key. Default: it has no idempotency keys. */
   readonly keyTtlSeconds?: number;
   /** How long after we gave up on a call it may still take effect, or be missing from `find`. Default 60. */
   readonly settleSeconds?: number;
@@ -66,7 +66,7 @@ const OPTIONS = fieldsOf<RemoteParty<never, never>>({
 /** While a call settles, `find` may show its booking at any time. */
 const LOOKUP_INTERVAL_MS = 5_000;
 
-/** Of an attempt that does not say, as in a unit test. */
+/** The timeout of an attempt that has no `timeoutMs`. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 
 /**

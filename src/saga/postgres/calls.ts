@@ -27,7 +27,7 @@ export interface StoredAction extends OperatorAction {
 
 export interface CallFacts {
   readonly calls: readonly StoredCall[];
-  /** Oldest first. */
+  /** The operators' actions, oldest first. */
   readonly actions: readonly StoredAction[];
 }
 

@@ -22,15 +22,15 @@ export type RowState = Pick<SagaRow, 'status' | 'decision' | 'reason' | 'steps' 
  * @internal
  */
 export interface Report {
-  /** As a run has them now. */
+  /** The steps as a run has them now. */
   readonly steps?: readonly StepRecord[];
-  /** From histories. They may be older than the row. */
+  /** The steps as the histories have them. They may be older than the row. */
   readonly recalled?: readonly StepRecord[];
-  /** Besides those that the steps list. */
+  /** Operator actions besides those that the steps list. */
   readonly actions?: readonly OperatorAction[];
   /** The steps whose call may have taken effect without saying so. */
   readonly inDoubt?: readonly string[];
-  /** The steps of which no worker of 0.1.0 is making a call, which would have no lease. */
+  /** Steps whose calls in flight all hold a lease. Workers of 0.1.0 take none. */
   readonly leased?: readonly string[] | 'all';
   /** The run has ended, so its steps replace those that other runs have left open. */
   readonly isEnding?: boolean;

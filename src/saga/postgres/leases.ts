@@ -2,7 +2,7 @@ import type pg from 'pg';
 
 export interface Lease {
   readonly isTaken: boolean;
-  /** Until it expires, whoever holds it. */
+  /** The time until the lease expires, whoever holds it. */
   readonly leftMs: number;
 }
 

@@ -10,9 +10,12 @@ export interface ListFilter {
   /** Default: all tenants. */
   readonly tenant?: string | undefined;
   readonly status?: SagaStatus | undefined;
-  /** Only sagas that need an operator: a call is stuck, also one after the commit, or the workflow task keeps failing. */
+  /**
+   * Lists only sagas that need an operator: a call is stuck, also one after the commit, or the workflow task keeps
+   * failing.
+   */
   readonly attention?: boolean | undefined;
-  /** Only sagas that were created longer ago. */
+  /** Lists only sagas that were created longer ago. */
   readonly olderThanSeconds?: number | undefined;
   /** The id of the previous page's last saga. */
   readonly startingAfter?: string | undefined;
@@ -48,7 +51,7 @@ export function listQuery(
     only,
     tenant !== undefined && `o.tenant = ${param(tenant)}`,
     status !== undefined && `o.status = ${param(status)}`,
-    // As an array, so that Postgres starts from the few open sagas.
+    // The subquery is an array, so that Postgres starts from the few open sagas.
     options.attention === true &&
       `o.${id} = any(array(select ${id} from ${name} where ${only} and ${NEEDS_ATTENTION} ${afterCommits}))`,
     olderThanSeconds !== undefined &&

@@ -59,7 +59,7 @@ export function migrate(pool: pg.Pool): Promise<readonly number[]> {
 
 /** Postgrator looks for its table in every schema, and this only on the `search_path`. */
 async function hasTable(db: Queryable, table: string): Promise<boolean> {
-  // Not `to_regclass`, whose cache may miss a table that was created while this call waited for the lock.
+  // This query avoids `to_regclass`, whose cache may miss a table that was created while this call waited for the lock.
   const { rows } = await db.query(
     'select from pg_tables where tablename = $1 and schemaname = any (current_schemas(false))',
     [table],
@@ -97,7 +97,7 @@ export async function applyMigrations(
       .map(({ version }) => version)
       .filter((version) => version > has);
     const next = nextVersion(has, later);
-    // Also checks the applied files against their stored checksums.
+    // The migrator also checks the applied files against their stored checksums.
     applied.push(...(await migrator.migrate(String(next))).map(({ version }) => version));
     if (has === 0) await onCreated?.();
     await client.query('commit');

@@ -14,11 +14,14 @@ const MAX_NOTICE_BYTES = 7_999;
 /** Says that a workflow's outcome or wait is stored. Processes of different releases exchange it, so the fields are fixed. */
 export interface Notice {
   readonly workflowId: string;
-  /** Absent if no run wrote the outcome, or if it is too long. Any login can notify, but none can guess the run ID. */
+  /** The response, unless it is too long or no run wrote it. Any login can notify, but none can guess the run ID. */
   readonly said?: { readonly answer: StoredResponse; readonly runId: string };
 }
 
-/** Call it after the commit. Postgres commits notifying transactions one at a time, which would serialize all sagas. */
+/**
+ * Tells waiting requests of a stored response. Call it after the commit. Postgres commits notifying transactions one at
+ * a time, which would serialize all sagas.
+ */
 export function announceOutcome(
   pool: pg.Pool,
   workflowId: string,
@@ -49,7 +52,7 @@ type Wake = (notice: Notice) => void;
 /** The feeds of this process, which need not wait for the round trip through Postgres. */
 const listeners = new Set<Wake>();
 
-/** Not "order-saga outcomes", which `order-saga upgrade` takes for an API of 0.1.0. */
+/** The connection's name must differ from "order-saga outcomes", which `order-saga upgrade` takes for an API of 0.1.0. */
 const DEFAULT_NAME = 'saga outcomes';
 
 const CONNECT_TIMEOUT_MS = 3_000;
@@ -57,7 +60,7 @@ const RECONNECT_MS = 1_000;
 const PING_INTERVAL_MS = 10_000;
 const CLOSE_TIMEOUT_MS = 500;
 
-/** Far longer than the time between a workflow's start and the moment its request begins to wait. */
+/** A notice is remembered far longer than the time between a workflow's start and the moment its request begins to wait. */
 const REMEMBER_MS = 10_000;
 
 export interface OutcomeFeed {
@@ -118,7 +121,7 @@ export function listenForOutcomes(
 
   const receive = (notice: Notice): void => {
     const { workflowId } = notice;
-    // Monotonic, because the wall clock can be set back.
+    // This clock is monotonic, because the wall clock can be set back.
     const now = performance.now();
     recent.delete(workflowId);
     recent.set(workflowId, { ...notice, receivedAt: now });
@@ -145,7 +148,7 @@ export function listenForOutcomes(
     if (!ref) socket.unref();
     const one = new pg.Client({
       ...config,
-      // A pool's options hide it from a spread.
+      // A pool's options hide the password from a spread.
       password: config.password,
       application_name: applicationName,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
@@ -166,7 +169,7 @@ export function listenForOutcomes(
       await Promise.race([one.connect(), once(over.signal, 'abort')]);
       // A LISTEN would stay on a server session that the pooler lends to others.
       isDeaf = !over.signal.aborted && (await isBehindPooler(one));
-      // Repeated as a ping, because a dead connection behind a proxy stays silent.
+      // The LISTEN is repeated as a ping, because a dead connection behind a proxy stays silent.
       while (!over.signal.aborted && !isDeaf) {
         await one.query(`listen ${OUTCOME_CHANNEL}`);
         await sleep(PING_INTERVAL_MS, undefined, { signal: over.signal, ref }).catch(
@@ -188,7 +191,7 @@ export function listenForOutcomes(
       return isDeaf;
     },
     onSaved: (workflowId, wake) => {
-      // Deferred, so that the caller has the unsubscribe function first.
+      // The callback is deferred, so that the caller has the unsubscribe function first.
       const received = recent.get(workflowId);
       if (received !== undefined) queueMicrotask(() => wake(received));
       const wakes = waiting.get(workflowId) ?? new Set();

@@ -1,6 +1,6 @@
 import type pg from 'pg';
 
-/** By their text. They are the same in every connection of this process. */
+/** The names of statements, by their text. They are the same in every connection of this process. */
 const names = new Map<string, string>();
 
 /**

@@ -18,7 +18,7 @@ export interface KeyedRequest extends RecordRef {
   readonly workflowId: string;
 }
 
-/** Replayed byte for byte. Header names are in lower case. */
+/** A final response, which is replayed byte for byte. Header names are in lower case. */
 export interface StoredResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -52,7 +52,7 @@ export type RecordState =
       readonly kind: 'completed';
       readonly resourceId: string;
       readonly response: StoredResponse;
-      /** Its row is lost, or is in the table of another saga with the same workflow IDs. */
+      /** True if the resource's row is lost, or is in the table of another saga with the same workflow IDs. */
       readonly lacksRow?: true;
     }
   | { readonly kind: 'other-body'; readonly finished: boolean; readonly isOtherSaga?: true };
@@ -70,7 +70,7 @@ export type Records = {
   /**
    * Inserts the record together with its resource's row, or returns the state of the record that came first.
    *
-   * @param isFree asked about an expired record, which gives way only if nothing else remembers its key.
+   * @param isFree whether an expired record may be replaced. That holds only if nothing else remembers its key.
    */
   take(
     request: KeyedRequest,
@@ -178,7 +178,7 @@ export function createRecords(pool: pg.Pool, table: string, sagas?: Sagas): Reco
 interface RecordRow {
   readonly request_hash: string;
   readonly resource_id: string;
-  /** Null until the record is completed, like the next two. */
+  /** The response's three columns are null until the record is completed. */
   readonly answer_status: number | null;
   readonly answer_headers: Readonly<Record<string, string>> | null;
   readonly answer_body: string | null;

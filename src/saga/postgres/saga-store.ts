@@ -26,7 +26,7 @@ import type { Columns, SagaRow } from './table.js';
  * @internal
  */
 export interface OpenSaga<Input = unknown> extends SagaRow<Input> {
-  /** Undefined if the idempotency record is lost or purged. */
+  /** The saga's idempotency record, unless it is lost or purged. */
   readonly record: RecordRef | undefined;
   readonly hasResponse: boolean;
 }

@@ -171,7 +171,7 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     return changed;
   }
 
-  /** A committed saga has no compensation, so it needs no lock, and one statement unless more is stored with it. */
+  /** Stores a commit. That takes one statement and no lock, unless a result or `onCommit` needs a transaction. */
   async function commit(saga: SagaInstance<Input>, write: OutcomeWrite, result: unknown) {
     if (result === undefined && write.onCommit === undefined) return end(pool, saga, write);
     await results.prepare();
@@ -198,7 +198,7 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     return writer.lock(tx, saga, valuesOf(saga));
   }
 
-  /** @returns undefined if a resolved call is in flight. */
+  /** Ends a compensated or forward-only saga. @returns undefined if a resolved call is in flight. */
   async function endAfterCalls(saga: SagaInstance<Input>, write: OutcomeWrite) {
     const report: Report = { ...write.report, steps: write.steps, leased: 'all', isEnding: true };
     return inTransaction(await open(), async (tx) => {

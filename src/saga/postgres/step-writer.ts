@@ -74,7 +74,7 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
     findStep({ steps: definition.steps ?? {} }, name)?.optional === true;
   return { lock, stepsWith, write };
 
-  /** @param values of `insertRow`, to write the row again if it is lost. */
+  /** @param values the parameters of `insertRow`, to write the row again if it is lost. */
   async function lock(
     tx: pg.ClientBase,
     { tenant, id }: Ref,

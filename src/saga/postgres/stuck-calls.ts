@@ -42,7 +42,7 @@ export type StuckCalls = {
     known: Required<Pick<Report, 'leased'>> & { readonly isVerified: boolean },
   ): Promise<boolean>;
 
-  /** Oldest first. */
+  /** Lists a saga's operator actions, oldest first. */
   actionsOf: (ref: Ref) => Promise<readonly StoredAction[]>;
 
   markSignalled: (ref: Ref, action: StoredAction) => Promise<void>;

@@ -46,7 +46,7 @@ const guards = new WeakMap<pg.ClientBase, Guard>();
  * While the callback runs, a transaction that it opens on `tx`, as an ORM does, becomes a savepoint, and `release` does
  * nothing. The client itself is changed, because an ORM may have been given it earlier.
  *
- * @param name of the function that takes the callback.
+ * @param name the name of the function that takes the callback.
  * @param isRolledBack whether the caller discards the callback's writes after this result.
  * @throws Error if the callback has caught a query's error. Postgres would turn the commit into a rollback.
  *   Also if a transaction of its own is still open, or may have been rolled back with another.

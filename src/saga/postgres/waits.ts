@@ -19,7 +19,7 @@ export function waitStatements(
   { name, id, only = 'true' }: SagaTable<unknown>,
   selectFrom: (source: string) => string,
 ) {
-  // Spelled like the index of open sagas.
+  // This condition is spelled like the index of open sagas.
   const waiting = `${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is false
     and ${IS_WAITING}`;
   const lastCheck = 'greatest(checked_at, updated_at)';

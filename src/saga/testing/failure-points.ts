@@ -34,7 +34,7 @@ export interface FailurePoint<Input = unknown> {
   readonly ends: 'confirmed' | 'cancelled';
   /** True if the step is optional, and the saga must be confirmed without its effect. */
   readonly dropsStep?: boolean;
-  /** In place of the kit's input, for a point of your own: an input that a service really rejects. */
+  /** Replaces the kit's input at a point of your own, with an input that a service really rejects. */
   input?(id: string): Input | Promise<Input>;
 }
 

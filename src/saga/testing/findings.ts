@@ -5,7 +5,7 @@ import type { Call, Trial } from './trial.js';
 export interface Finding {
   /** The name of the failure point. */
   readonly point: string;
-  /** Undefined if the problem is the workflow's. */
+  /** The step at fault, or undefined if the problem is the workflow's. */
   readonly step?: string;
   readonly kind:
     /** The saga was cancelled, but the effect stands. */

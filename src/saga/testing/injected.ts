@@ -4,7 +4,7 @@ import { SAGA_FAILURES } from '../common/index.js';
 
 const INJECTED = { message: 'Injected by the test kit', category: 'BENIGN' } as const;
 
-/** By default retried at once, also on a server that does not skip time. */
+/** Makes a failure that is by default retried at once, also on a server that does not skip time. */
 export const retryable = (nextRetryDelay = 1): ApplicationFailure =>
   ApplicationFailure.create({ ...INJECTED, type: SAGA_FAILURES.stepUnknown, nextRetryDelay });
 

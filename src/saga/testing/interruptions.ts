@@ -5,7 +5,7 @@ import type { TestWorkflowEnvironment } from '@temporalio/testing';
 
 const POLL_MS = 20;
 
-/** That server hangs if an activity ends during the workflow task that follows, so no activity does. */
+/** Sends, and waits until the workflow has seen it. The test server hangs if an activity ends meanwhile. */
 export async function sendAndWait(
   handle: WorkflowHandle,
   send: () => Promise<unknown>,

@@ -33,14 +33,14 @@ export interface TestKitOptions<Input, Step extends string> extends Pick<
    */
   readonly effects: Readonly<Partial<Record<NoInfer<Step>, Measure<NoInfer<Input>>>>> &
     Readonly<Record<string, Measure<NoInfer<Input>>>>;
-  /** For a step with `wait`: makes its outside event happen, such as an approval. The kit then wakes the workflow. */
+  /** Makes the outside event of a step with `wait` happen, such as an approval. The kit then wakes the workflow. */
   readonly events?: Readonly<
     Partial<Record<NoInfer<Step>, (input: NoInfer<Input>, item: string) => unknown>>
   >;
   /** Default: Temporal's time-skipping test server, which the SDK downloads. The kit does not close yours. */
   readonly environment?: TestWorkflowEnvironment;
   readonly limits?: Partial<Limits>;
-  /** As you bind the saga. Default `regular`. */
+  /** The mode with which you bind the saga. Default `regular`. */
   readonly stepExecution?: StepExecution;
 }
 

@@ -19,7 +19,7 @@ import { createTrial } from './trial.js';
 import type { Trial } from './trial.js';
 import type { Started } from './worker.js';
 
-/** Short, because a server without time skipping waits for them if an activity keeps failing. */
+/** The deadlines are short, because a server without time skipping waits for them if an activity keeps failing. */
 const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };
 
 interface Rig<Input> {
@@ -38,7 +38,7 @@ interface Rig<Input> {
 export interface Measured {
   readonly trial: Trial;
   readonly plan: readonly string[];
-  /** By step, the change of its measure. */
+  /** The change of each step's measure. */
   readonly changes: ReadonlyMap<string, number>;
   /** The same for the measures of an earlier, confirmed saga. NaN if one can no longer be read. */
   readonly bystanderChanges: ReadonlyMap<string, number>;

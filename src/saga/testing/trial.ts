@@ -12,7 +12,7 @@ const TERMINATE_WITHIN_MS = 10_000;
 
 /** One call of an activity, as the service would see it. */
 export interface Call {
-  /** As declared, without an item. */
+  /** The step's name as declared, without an item. */
   readonly step: string;
   readonly at: 'step' | 'compensation';
   readonly activity: string;

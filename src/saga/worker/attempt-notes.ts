@@ -27,7 +27,7 @@ export function noteOfResult(
     : { compensationState: 'done', compensationEndedAt: at, ...(details && { details }) };
 }
 
-/** Only for an error that is retried. The workflow stores the others. */
+/** Returns a note only for an error that is retried. The workflow stores the others. */
 export function noteOfError({ direction }: StepContext, error: unknown): Note | undefined {
   if (!(error instanceof ApplicationFailure) || error.nonRetryable) return undefined;
   if (error.category === 'BENIGN') return undefined;

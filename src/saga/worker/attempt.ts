@@ -25,7 +25,7 @@ export async function runAttempt<T>(
   const begunMs = performance.now();
   const elapsedMs = (): number => Math.round(performance.now() - begunMs);
   const isCancelRequested = (): boolean => context.cancellationDetails?.cancelRequested === true;
-  // Not AbortSignal.any: on Node 20 its timeout can be garbage-collected and never fire.
+  // This avoids AbortSignal.any: on Node 20 its timeout can be garbage-collected and never fire.
   const controller = new AbortController();
   const onCancel = (): void => {
     const isPersistent = direction === 'compensation' || isForwardOnly === true;
@@ -78,7 +78,7 @@ export async function runAttempt<T>(
     // 0 means no deadline.
     if (deadlineMs === 0 && info.attempt > SHORT_BACKOFFS) return undefined;
     if (deadlineMs === 0) return allowedDelayMs(requestedMs);
-    // By Temporal's clock and a stopwatch, because this machine's clock may be off.
+    // The time is measured by Temporal's clock and a stopwatch, because this machine's clock may be off.
     const spentMs =
       info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs + elapsedMs();
     return allowedDelayMs(requestedMs, deadlineMs - spentMs, deadlineMs);

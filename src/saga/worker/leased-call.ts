@@ -27,7 +27,7 @@ const LEASE_MARGIN_MS = 2_000;
 /** The attempt's result must reach Temporal in time. A slower release goes on by itself. */
 const RELEASE_WAIT_MS = REPORT_MARGIN_MS / 2;
 
-/** Shown only if the call is stuck. */
+/** This message is shown only if the call is stuck. */
 const STILL_PENDING = 'The service has accepted the call, and its result is still pending';
 
 export interface CallOutcome {

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Leases } from '../postgres/leases.js';
 
-/** After a failure, such as an outage of Postgres. */
+/** The delay after a failure, such as an outage of Postgres. */
 const RETRY_MS = 5_000;
 
 /** Node's timers overflow after 24 days. */

@@ -10,7 +10,7 @@ import { execution } from './execution.js';
 
 const PREFERRED_ATTEMPTS = 3;
 
-/** By default 30 s for a step and 90 s for a compensation, which outlasts the restart of a service. */
+/** This share is by default 30 s for a step and 90 s for a compensation, which outlasts the restart of a service. */
 const PREFERRED_SHARE_OF_DEADLINE = 0.1;
 
 /** gRPC's INVALID_ARGUMENT, PERMISSION_DENIED and UNIMPLEMENTED: this server never takes the call. */

@@ -46,7 +46,7 @@ interface SagaRows {
   readonly definition: SagaDefinition;
   readonly options: { readonly store: { read(tenant: string, id: string): Promise<Row> } };
   readonly readAfterReset: (saga: SagaRef) => Promise<Row>;
-  /** Absent if there are no operators, as in the test kit. */
+  /** Keeps a stuck call and an operator's resolve from overlapping. The test kit has no operators, and leaves it out. */
   readonly leasing?: {
     readonly recall: (context: StepContext, row: Row) => Promise<Row>;
     readonly lease: (context: StepContext, row: Row) => Promise<Leased>;
@@ -154,7 +154,10 @@ function runStep(
     }
   }
 
-  /** The row knows of other runs' waits, and the run knows of one that a restore has taken from the row. */
+  /**
+   * Says whether the step has waited or was retried. The row has other runs' waits, and the run has any that a restore
+   * has lost.
+   */
   function earlierCallsIn(row: Row): Pick<StepAttempt, 'retries' | 'hasWaited'> {
     const { interventions = [], waitingSince } =
       row?.steps?.find(({ name }) => name === step) ?? {};
@@ -169,14 +172,14 @@ function runStep(
     };
   }
 
-  /** Only the first run knows that the step was never called. */
+  /** Returns what is known of the forward call. Only the first run can know that it was never made. */
   function stepState(): StepState {
     const known =
       context.stepState ?? (direction === 'forward' && attempts === 1 ? 'pending' : 'unknown');
     return isFirstRun || known === 'done' ? known : 'unknown';
   }
 
-  /** A forward-only saga that is confirmed makes no further call, even if its row cannot say who made one. */
+  /** Returns the stored step if it needs no further call. That holds for every step of a confirmed forward-only saga. */
   function settledIn(row: Row): StepRecord | undefined {
     const stored = row?.steps?.find((one) => one.name === step);
     if (stored === undefined || isSettled(stored, field)) return stored;
@@ -198,7 +201,10 @@ function runStep(
     };
   }
 
-  /** The first run knows all that the row knows, unless Temporal was restored. So its steps do not depend on Postgres. */
+  /**
+   * Reads the saga's row. The first run knows all that the row knows, unless Temporal was restored. So its steps do not
+   * depend on Postgres.
+   */
   function readRow(): Promise<Row> {
     if (isReset(context)) return saga.readAfterReset(context);
     const reading = saga.options.store.read(context.tenant, context.id);

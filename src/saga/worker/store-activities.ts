@@ -1,13 +1,13 @@
 import { log } from '@temporalio/activity';
 import { within } from '../../util/within.js';
 import type { BoundSaga, SagaRuntime } from '../client/bound-saga.js';
-import { ResponseFailed } from '../client/recovery/outcomes.js';
+import { ResponseFailed } from '../client/outcomes.js';
 import { cancelledOutcome, confirmedOutcome, hasOptionalSteps } from '../common/index.js';
 import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
 import { execution, isLaterRun, isReset } from './execution.js';
 import { retryIfInFlight } from './leased-call.js';
 
-/** Half the time of a local write. The signals go on after it. */
+/** A write waits for its signals for half the timeout of a local activity. The signals go on after it. */
 const RELEASE_WAIT_MS = 1_000;
 
 type Saga = SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>;
@@ -18,6 +18,7 @@ type Saga = SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>;
  */
 export type BeforeCommit = (write: SagaWrite, isFirstRun: boolean) => Promise<void>;
 
+/** Makes the activities that src/saga/workflow/store-writes.ts schedules by name. */
 export function createStoreActivities(
   sagaNamed: (name: string) => Saga,
   beforeCommit?: BeforeCommit,

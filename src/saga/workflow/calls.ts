@@ -78,11 +78,14 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       const call = callOf(name, 'forward', stepInput, deadlineMs, change);
       return hasBegun ? withBegunPriority(start, call) : call;
     };
-    const run = (call: StepCall): Promise<StepResult> => scheduleStep(start, call, stepDeadlineMs);
-    if (isRepeat) return run(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
-    if (start.stepExecution !== 'local' || isParallel) return run(callWithin(stepDeadlineMs));
+    const runUntilDeadline = (call: StepCall): Promise<StepResult> =>
+      scheduleStep(start, call, stepDeadlineMs);
+    if (isRepeat)
+      return runUntilDeadline(asPoll(callWithin(stepDeadlineMs, { isFirstStart: false })));
+    if (start.stepExecution !== 'local' || isParallel)
+      return runUntilDeadline(callWithin(stepDeadlineMs));
     return runLocally(callWithin(stepDeadlineMs), stepDeadlineMs, (leftMs) =>
-      run(
+      runUntilDeadline(
         callWithin(Math.max(leftMs, Math.min(stepTimeoutMs, stepDeadlineMs)), {
           isFirstStart: false,
           earlierAttempts: 1,

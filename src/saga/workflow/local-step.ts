@@ -17,7 +17,10 @@ import { allowedDelayMs, FIRST_BACKOFF_MS, maxBackoffMs } from '../common/index.
 import type { StepContext } from '../common/index.js';
 import { requestedDelayMs } from './failures.js';
 
-/** Started, task scheduled, task started. A task that was lost leaves more events. */
+/**
+ * The first task sees three events: the workflow's start, and the task's scheduling and start. A task that was lost
+ * leaves more events.
+ */
 const FIRST_TASK_HISTORY_LENGTH = 3;
 
 export interface StepCall {

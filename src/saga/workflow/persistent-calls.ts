@@ -47,7 +47,7 @@ export function openPersistentCalls(
   const { id, input, plan } = start;
   const field = persistentFieldOf(definition);
   const ids = { [definition.idField]: id };
-  /** By step, the operator actions that are not handled yet. */
+  /** Each step's operator actions that are not handled yet. */
   const inbox = new Map<string, OperatorAction[]>(plan.map((name) => [name, []]));
   const hasAction = (name: string): boolean => Boolean(inbox.get(name)?.length);
 

@@ -43,7 +43,7 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
    * the key to the activity's input, and the activity sends it as `Idempotency-Key`.
    */
   function step(name: string, input: unknown): Promise<unknown> {
-    return run(
+    return runBatches(
       `step("${name}")`,
       () => callsOf(name, input).map((call) => [call]),
       () => outputOf(name),
@@ -52,7 +52,7 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
 
   function all(inputs: Record<string, unknown>): Promise<Record<string, unknown>> {
     const names = Object.keys(inputs);
-    return run(
+    return runBatches(
       `all({ ${names.join(', ')} })`,
       () => batchesOf(inputs),
       () => Object.fromEntries(names.map((name) => [name, outputOf(name)])),
@@ -105,7 +105,11 @@ export function runSaga(definition: SagaDefinition, start: SagaStart, progress: 
   }
 
   /** Runs batches in turn. The SDK records a stack trace for every promise, so a step that succeeds awaits only once. */
-  async function run<T>(method: string, batches: () => Call[][], output: () => T): Promise<T> {
+  async function runBatches<T>(
+    method: string,
+    batches: () => Call[][],
+    output: () => T,
+  ): Promise<T> {
     if (phase.is !== 'running') throw misuse(workflow, method, phase);
     for (const batch of batches()) {
       const name = batch.at(-1)?.name ?? '';

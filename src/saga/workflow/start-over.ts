@@ -8,7 +8,10 @@ import type { StepCall } from './local-step.js';
 import { withBegunPriority } from './priority.js';
 import { afterAttempts, asRepeat, schedule, withContext } from './schedule.js';
 
-/** When a step ends if its service returns only 429. The manual promises three deadlines, with the time for the tasks. */
+/**
+ * After how many deadlines a step ends if its service returns only 429. The manual promises three deadlines, with the
+ * time for the tasks.
+ */
 const STALLED_DEADLINES = { least: 2.4, most: 2.7 };
 
 const MAX_LATE_STARTS = 2;
@@ -51,7 +54,7 @@ const TEMPORAL: Scheduler = {
  * function decides. `src/saga/worker/late-attempt.ts` marks a late attempt. In the app, `src/pacing/paced-call.ts`
  * throws the `Overflow`, and describes the worker's side.
  *
- * @param deadlineMs of each start-over. The first call may have less.
+ * @param deadlineMs the deadline of each start-over. The first call may have less.
  */
 export function scheduleStep(
   start: SagaStart,
@@ -66,13 +69,13 @@ export function scheduleStep(
   let stalledMs = 0;
   let lateStarts = 0;
   let isLastChance = false;
-  return run(first);
+  return runActivity(first);
 
   /**
    * Schedules one activity, and follows the table if it fails. An overflow queue applies to this activity alone, because
    * the worker that has named it may be the last to serve it.
    */
-  function run(call: StepCall, overflowQueue?: string): Promise<StepResult> {
+  function runActivity(call: StepCall, overflowQueue?: string): Promise<StepResult> {
     const begunMs = now();
     const canOverflow = overflowQueue === undefined;
     const options = canOverflow ? call.options : optionsIn(overflowQueue, call);
@@ -82,17 +85,17 @@ export function scheduleStep(
       const overflow = overflowOf(error);
       if (overflow !== undefined) return moveTo(overflow, failed, error);
       const kind = failureKindOf(error);
-      if (kind === 'queued') return run(withNewDeadline(failed, 0));
+      if (kind === 'queued') return runActivity(withNewDeadline(failed, 0));
       // The next worker on the main queue tells whether the service is serving calls.
       if (!canOverflow && ['limited', 'cut-off'].includes(kind))
-        return run(withNewDeadline(failed, 1));
+        return runActivity(withNewDeadline(failed, 1));
       if (kind === 'limited') return waitInMainQueue(failed, error, begunMs);
       // In an overflow queue, every attempt has had to wait.
       const hasWaited = kind === 'late' || (!canOverflow && isRetryable(error));
       if (hasWaited && canStartOver()) return startOverLate(failed, error);
       if (!['cut-off', 'retry-queued'].includes(kind) || isLastChance) throw error;
       isLastChance = true;
-      return run(withBegunPriority(start, withNewDeadline(failed, 1)));
+      return runActivity(withBegunPriority(start, withNewDeadline(failed, 1)));
     });
   }
 
@@ -104,14 +107,14 @@ export function scheduleStep(
     lateStarts += 1;
     const requestedMs = Math.max(FIRST_BACKOFF_MS, requestedDelayMs(applicationFailureOf(error)));
     await pause(allowedDelayMs(requestedMs, deadlineMs));
-    return run(withBegunPriority(start, withNewDeadline(call, 1)));
+    return runActivity(withBegunPriority(start, withNewDeadline(call, 1)));
   }
 
   /** Starts a limited step over in the main queue, because its worker has no overflow queue for the service. */
   function waitInMainQueue(call: StepCall, error: unknown, begunMs: number): Promise<StepResult> {
     stalledMs += now() - begunMs;
     if (isGivenUp()) throw error;
-    return run(withNewDeadline(call, 1, atMostLeft(deadlineMs)));
+    return runActivity(withNewDeadline(call, 1, atMostLeft(deadlineMs)));
   }
 
   async function moveTo(overflow: Overflow, call: StepCall, error: unknown): Promise<StepResult> {
@@ -122,7 +125,7 @@ export function scheduleStep(
       await pause(allowedDelayMs(overflow.delayMs, atMostLeft(Infinity), deadlineMs));
       stalledMs += now() - pausedMs;
     }
-    return run(withNewDeadline(call, overflow.earlierAttempts), overflow.taskQueue);
+    return runActivity(withNewDeadline(call, overflow.earlierAttempts), overflow.taskQueue);
   }
 
   function isGivenUp(): boolean {

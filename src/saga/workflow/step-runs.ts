@@ -20,7 +20,7 @@ import { applicationFailureOf, rejectionOf } from './failures.js';
 import type { Progress } from './progress.js';
 import { openWaits } from './waits.js';
 
-/** A name of the plan, with its activity's input. */
+/** A step's name in the plan, with its activity's input. */
 export interface Call {
   readonly name: string;
   readonly input: object;
@@ -113,7 +113,7 @@ export function openStepRuns(
     }
   }
 
-  /** Gives up the optional steps among them. @returns the first failure that ends the saga. */
+  /** Gives up the optional steps that have failed. @returns the first failure that ends the saga. */
   async function finalAmong(failures: readonly StepFailure[]): Promise<StepFailure | undefined> {
     const bug = failures.find(({ error }) => !(error instanceof TemporalFailure));
     const first = bug ?? failures.find((failure) => !canGoOn(failure));

@@ -78,7 +78,7 @@ export function storeWrites(context: RunContext, start: SagaStart, progress: Pro
     return proxyActivities<StoreActivities>({
       summary: shorten(summary),
       ...aheadOfNewSagas(start),
-      // Above the statement timeout, so that Postgres gives up first.
+      // This timeout is above the statement timeout, so that Postgres gives up first.
       startToCloseTimeout: 15_000,
       retry: { initialInterval: FIRST_BACKOFF_MS, maximumInterval: maxBackoffMs() },
     });

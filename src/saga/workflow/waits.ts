@@ -92,7 +92,8 @@ export function openWaits(
   async function poll(name: string, call: Call, timer?: CancellationScope): Promise<StepResult> {
     const { wait } = stepOf(definition, name);
     const begunMs = Date.now();
-    // A timer and not the clock, so that a new release may change the deadline without breaking replay.
+    // The deadline is a timer and not a reading of the clock, so that a new release may change the deadline without
+    // breaking replay.
     const deadline = { hasPassed: false };
     timer
       ?.run(() => sleep(deadlineMsOf(name), { summary: `Deadline: ${name}` }))

@@ -8,7 +8,7 @@ import { releaseRest } from './returns.js';
 import { takeStock } from './stock.js';
 import type { Item } from './stock.js';
 
-/** About 20 MB: more than any test run leaves, so that a test can add them all up. */
+/** This many entries take about 20 MB. No test run leaves more, so a test can add them all up. */
 const MAX_ENTRIES = 100_000;
 
 export interface ReservationRequest {

@@ -47,7 +47,7 @@ export async function releaseRest(tx: pg.ClientBase, reservationKey: string): Pr
 }
 
 interface Held {
-  /** Undefined for an unknown key. */
+  /** The order's ID, or undefined for an unknown key. */
   readonly orderId: string | undefined;
   /** The reserved units that no return has. */
   readonly items: readonly Item[];

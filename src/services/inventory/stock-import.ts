@@ -13,7 +13,7 @@ export interface ImportResult {
   readonly unchanged: number;
 }
 
-/** Longer than the pool's timeout, which suits statements on a few rows. */
+/** An import's timeout is longer than the pool's, which suits statements on a few rows. */
 const TIMEOUT_MS = 30_000;
 
 /**

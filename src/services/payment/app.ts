@@ -2,7 +2,7 @@ import type { HttpApp } from '../../platform/http/app.js';
 import type { ServiceDeps } from '../service-app.js';
 import { addApprovalRoutes, APPROVAL_ROUTE } from './demo/approval.js';
 import { createDemoLedger } from './demo/ledger.js';
-import { addRehearsalRoutes } from './demo/rehearsals.js';
+import { addSimulationRoutes } from './demo/simulations.js';
 import { createPaymentApp } from './routes.js';
 
 /** The demo payment service. The caller starts listening. */
@@ -13,7 +13,7 @@ export function buildPaymentApp(deps: ServiceDeps): HttpApp {
       // Lets `doctor` and the console say that no money moves.
       app.get('/demo', () => ({ demo: true }));
       addApprovalRoutes(app, deps);
-      addRehearsalRoutes(app, deps, ledger);
+      addSimulationRoutes(app, deps, ledger);
     },
     browserRoutes: [APPROVAL_ROUTE],
   });

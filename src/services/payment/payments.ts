@@ -27,7 +27,10 @@ export const ChargeRequest = Type.Object(
     paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
     paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
     returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
-    /** Not compared between repeats of a key, because a worker leaves it out for a payment service of 0.1.0. */
+    /**
+     * The description is not compared between repeats of a key, because a worker leaves it out for a payment service of
+     * 0.1.0.
+     */
     description: Type.Optional(text(ORDER_LIMITS.descriptionLength)),
   },
   closed,
@@ -74,10 +77,10 @@ export type TotalsPage = Derived<typeof TotalsPageSchema, { payments: readonly P
 export interface ChargeDetails extends Charge, Partial<ChargeMoney> {
   /** `refunded` means compensated. A charge with partial refunds stays `charged`. */
   readonly state: 'pending' | 'authorized' | 'charged' | 'refunded' | 'declined' | 'voided';
-  /** Only while it is pending. Never store or log it. */
+  /** What the customer must do while the payment is pending. Never store or log it. */
   readonly nextAction?: NextAction;
   readonly declineCode?: string;
-  /** Absent if there are none. */
+  /** The charge's refunds, if it has any. */
   readonly refunds?: readonly Refund[];
 }
 
@@ -98,7 +101,7 @@ interface Effect {
 
 /** Each method is safe to repeat and to run concurrently. A rejection is thrown as a `Problem`. */
 export interface Payments {
-  /** With `manual` it only places a hold. A repeat reports the current state. */
+  /** Charges the payment, or with `manual` only places a hold. A repeat reports the current state. */
   charge(
     key: string,
     request: ChargeRequest,

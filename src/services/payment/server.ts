@@ -6,7 +6,7 @@ import { buildPaymentApp } from './app.js';
 const config = configOfProcess('payment');
 
 if (config.payments.provider === 'stripe') {
-  // Imported here, so that the demo service does not load Stripe's SDK.
+  // The adapter is imported here, so that the demo service does not load Stripe's SDK.
   const { runAdapterService } = await import('./adapter/service.js');
   const { createStripeProvider } = await import('./stripe/provider.js');
   await runAdapterService((logger) => createStripeProvider(config, logger));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { StartResult } from '../../../src/saga/client/index.js';
-import { createIdempotentStart } from '../../../src/saga/client/start/idempotent-start.js';
+import { createStartAttempt } from '../../../src/saga/client/start/idempotent-start.js';
 import type { Memo } from '../../../src/saga/client/temporal/runs.js';
 import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
 import { Crashed, StartWorld } from './start-world.js';
@@ -27,10 +27,7 @@ interface Event {
 type Starter = (world: StartWorld, step: Step, keyed: KeyedRequest) => Promise<StartResult>;
 
 const ours: Starter = (world, step, keyed) =>
-  createIdempotentStart(world.records(step), world.client(step))(
-    keyed,
-    world.operation(step, keyed),
-  );
+  createStartAttempt(world.records(step), world.client(step))(keyed, world.operation(step, keyed));
 
 /** Faulty: returns 409 for every unfinished record, so one crash blocks the key permanently. */
 const rejectsUnfinished: Starter = async (world, step, keyed) => {

@@ -30,9 +30,9 @@ const LISTS = [
 ] as const;
 
 export interface LostSaga {
-  /** Of the saga's own workflow, or of its repair. */
+  /** The ID of the saga's own workflow, or of its repair. */
   readonly workflowId: string;
-  /** Undefined if the memo cannot be decoded, like `tenant`. */
+  /** The saga's id. Like `tenant`, it is undefined if the memo cannot be decoded. */
   readonly id: string | undefined;
 }
 

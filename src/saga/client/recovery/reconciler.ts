@@ -28,7 +28,7 @@ export interface MaintenanceOptions {
   readonly isStoreDown?: (error: unknown) => boolean;
   /** Default: the console. */
   readonly log?: { readonly warn: Log; readonly error: Log };
-  /** Called between pieces of work. It may throw to end the round. */
+  /** A round calls this between pieces of work. It may throw to end the round. */
   readonly checkIn?: () => void;
 }
 

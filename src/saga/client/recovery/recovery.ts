@@ -14,7 +14,7 @@ import type { LookUp } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
 import { cancel, terminate } from '../temporal/stop.js';
 import { workflowOptions } from '../temporal/workflow-options.js';
-import type { Outcomes } from './outcomes.js';
+import type { Outcomes } from '../outcomes.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';
 import { createRunningSync } from './sync-running.js';

@@ -63,13 +63,15 @@ export async function readRunFacts(
 ): Promise<RunFacts | undefined> {
   const persistent = persistentFieldOf(definition);
   const steps = new Map(planned.map((step) => [step.name, step]));
-  /** By step. As far as this run knows them, so they may begin later than those in Postgres. */
+  /**
+   * Each step's operator actions in this run. Postgres may also have earlier ones.
+   */
   const known = new Map<string, readonly Intervention[]>();
   const actions = new Map<string, OperatorAction>();
   const open = new Map<string, Call | { readonly activityId: string }>();
   const inDoubt = new Set<string>();
   const called = new Set<string>();
-  /** By activity type, how many local calls there were. */
+  /** The number of local calls, by activity type. */
   const markers = new Map<string, number>();
   let reason: string | undefined;
   const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>

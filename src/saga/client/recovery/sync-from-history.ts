@@ -44,7 +44,7 @@ export function createHistorySync<Input>(
   definition: SagaDefinition<Input>,
   { client, store, legacy, isUpgraded }: SagaOptions<Input>,
 ) {
-  /** By run ID, least recently used first. A history only grows, so its length identifies it. */
+  /** The facts of recent runs, by run ID, least recently used first. A history only grows, so its length identifies it. */
   const cache = new Map<string, Pick<Run, 'events'> & { facts: Promise<RunFacts | undefined> }>();
   /** A newer build may have planned steps that this one does not know. */
   const plannedSteps = ({ id, plan }: Pick<Saga, 'id' | 'plan'>): readonly StepRecord[] =>
@@ -54,7 +54,7 @@ export function createHistorySync<Input>(
       (plan ?? legacy?.plan ?? []).filter((name) => findStep(definition, name)),
     );
   const leasedCalls = async (): Promise<'all' | []> => ((await isUpgraded?.()) ? 'all' : []);
-  return { plannedSteps, leasedCalls, readHistories, recall, syncResolves };
+  return { plannedSteps, leasedCalls, readHistories, storeHistoryFacts, syncResolves };
 
   /** @throws EngineUnavailable, or the codec's error. What cannot be read may be a resolve. */
   async function readHistories(
@@ -84,7 +84,10 @@ export function createHistorySync<Input>(
   }
 
   /** Stores what the histories say, and makes the resolves final that can be. */
-  async function recall(saga: Saga, options: HistoryOptions = {}): Promise<Changed | undefined> {
+  async function storeHistoryFacts(
+    saga: Saga,
+    options: HistoryOptions = {},
+  ): Promise<Changed | undefined> {
     const facts = await readHistories(saga, options);
     if (options.repairOnly && facts.recalled.length === 0) return undefined;
     return store.recordFacts(saga, { ...facts, leased: await leasedCalls() });
@@ -121,7 +124,10 @@ export function createHistorySync<Input>(
   }
 }
 
-/** Oldest first, as far as that is known. @param isRestartable whether there may be earlier runs without a reset. */
+/**
+ * Returns a workflow's runs, oldest first, as far as that is known.
+ * @param isRestartable whether there may be earlier runs without a reset.
+ */
 async function runsOf(client: Client, workflowId: string, isRestartable: boolean): Promise<Run[]> {
   const latest = await callEngine(client, () =>
     client.workflow.getHandle(workflowId).describe(),

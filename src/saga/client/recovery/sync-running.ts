@@ -14,7 +14,7 @@ import type { HistorySync } from './sync-from-history.js';
 export function createRunningSync<Input>(
   definition: SagaDefinition,
   { client, store, sweep }: SagaOptions<Input>,
-  { recall }: HistorySync,
+  { storeHistoryFacts }: HistorySync,
   { sendActions, releaseIfWaiting }: Signals,
 ): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
   const field = persistentFieldOf(definition);
@@ -36,7 +36,7 @@ export function createRunningSync<Input>(
     const isBusy = activities.some(({ hasDeadline }) => hasDeadline);
     const isKnownToWait =
       waits && searchAttributes[definition.searchAttributes?.status ?? ''] === saga.status;
-    if (!isBusy && !isKnownToWait) await recall(saga);
+    if (!isBusy && !isKnownToWait) await storeHistoryFacts(saga);
 
     // Only a repair or a reset run can be behind what another run has settled.
     const isLaterRun = workflowId !== saga.workflowId || run.runId !== run.firstRunId;

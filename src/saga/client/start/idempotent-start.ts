@@ -61,12 +61,12 @@ export type StartResult =
     ));
 
 interface Hooks extends StartHooks {
-  /** Two sagas with one `workflowIdPrefix` have the same workflow ID for a key. */
+  /** Whether a run belongs to another saga. Two sagas with one `workflowIdPrefix` have the same workflow ID for a key. */
   isOtherSaga?(found: Found): Promise<boolean>;
 }
 
 /** Makes an idempotent start that also recovers an interrupted workflow, so a key is never stuck. */
-export function createStart<Input>(
+export function createRecoveringStart<Input>(
   workflowType: string,
   options: StartOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
@@ -74,7 +74,7 @@ export function createStart<Input>(
   const { client, store, taskQueue } = options;
   const lacksRow = async ({ memo }: Found): Promise<boolean> =>
     (await store.read(memo.tenant, memo.resourceId)) === undefined;
-  const tryStart = createIdempotentStart(store.records, client, {
+  const tryStart = createStartAttempt(store.records, client, {
     ...options,
     // A saga that has a row here began before this deployment changed its task queue.
     isForeign: async (found) => found.taskQueue !== taskQueue && (await lacksRow(found)),
@@ -105,12 +105,12 @@ export function createStart<Input>(
  * Turns a keyed request into one workflow: first the idempotency record, then a start that Temporal rejects if it is
  * a duplicate. A request that finds the record unfinished tries the start again, which covers a crash in between.
  */
-export function createIdempotentStart(records: Records, client: Client, hooks: Hooks = {}) {
+export function createStartAttempt(records: Records, client: Client, hooks: Hooks = {}) {
   return async (request: KeyedRequest, operation: Operation): Promise<StartResult> => {
     const take = (): Promise<RecordState> =>
       records.take(request, operation.mintId(), operation.rows, (id) => isForgotten(request, id));
     const record = await (hooks.aroundRecord?.(take) ?? take());
-    const result = await settle(request, operation, record);
+    const result = await decideFromRecord(request, operation, record);
     hooks.onRequest?.(
       kindOf(record, result),
       'resourceId' in result ? result.resourceId : undefined,
@@ -129,7 +129,10 @@ export function createIdempotentStart(records: Records, client: Client, hooks: H
     }
   }
 
-  /** A stored response is replayed while Temporal is down. */
+  /**
+   * Whether the key's workflow is another saga's. It is false while Temporal is down, so that a stored response is
+   * replayed.
+   */
   async function isOfOtherSaga({ workflowId }: KeyedRequest): Promise<boolean> {
     const found = await lookUp(client, workflowId).catch(() => undefined);
     return found !== undefined && 'memo' in found && (await hooks.isOtherSaga?.(found)) === true;
@@ -153,7 +156,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: H
    * Two rare cases add the other branches. `OTHER_SAGA`: another saga has this key or this id. `isIdDerived`: a refund's
    * id follows from its key, so an equal id does not prove that the workflow is this request's own.
    */
-  async function settle(
+  async function decideFromRecord(
     request: KeyedRequest,
     operation: Operation,
     record: RecordState,
@@ -172,7 +175,7 @@ export function createIdempotentStart(records: Records, client: Client, hooks: H
     try {
       // An unfinished record most likely has a workflow, and a describe is cheaper than a rejected start.
       const seen: LookUp = isNew ? { kind: 'unknown' } : await lookUp(client, request.workflowId);
-      // A record is written together with its row, so that is in another saga's table.
+      // A record is written together with its row, so a missing row is in another saga's table.
       if (seen.kind === 'unknown' && record.lacksRow) return OTHER_SAGA;
       const run =
         seen.kind === 'unknown' ? await start(request, operation, isNew, resourceId) : seen;
@@ -234,7 +237,10 @@ export function createIdempotentStart(records: Records, client: Client, hooks: H
     return saved?.kind === 'completed' ? saved : { kind: 'abandoned', resourceId };
   }
 
-  /** An unfinished record with another body may itself be wrong. The workflow's memo decides, if there is one. */
+  /**
+   * Checks an unfinished record with another body, which may itself be wrong. The workflow's memo decides, if there is
+   * one.
+   */
   async function checkConflict(request: KeyedRequest, operation: Operation): Promise<StartResult> {
     try {
       const found = await lookUp(client, request.workflowId);

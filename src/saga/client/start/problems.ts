@@ -23,7 +23,7 @@ export interface StartProblem {
   readonly type: keyof typeof PROBLEMS;
   /** The saga that may still start. */
   readonly id?: string;
-  /** In place of the type's usual message. */
+  /** Replaces the type's usual message. */
   readonly detail?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly cause?: unknown;

@@ -1,4 +1,7 @@
-/** Answers a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it returns. */
+/**
+ * Makes the response to a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it
+ * returns.
+ */
 import type { SagaDefinition, SagaRef } from '../../common/index.js';
 import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
 import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
@@ -26,9 +29,9 @@ export interface Startable<Input> {
 }
 
 export interface KeyOwner {
-  /** Keys are unique per tenant. Take it from the credentials, never from the body. */
+  /** The tenant, within which keys are unique. Take it from the credentials, never from the body. */
   readonly tenant: string;
-  /** Keys are unique within it. Default: the method and the route, such as `POST:/trips`. */
+  /** The scope within which keys are unique. Default: the method and the route, such as `POST:/trips`. */
   readonly scope?: string | undefined;
 }
 
@@ -49,8 +52,8 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Host extends WaitOptions {
-  /** Called only if the request may wait. */
+export interface WaitContext extends WaitOptions {
+  /** Opens the feed of outcomes. It is called only if the request may wait. */
   readonly feed: () => OutcomeFeed;
   readonly untilStored: UntilStored;
   readonly onResultError?: (error: unknown) => void;
@@ -97,17 +100,17 @@ export async function isRepeated<Input>(
  * Starts the saga of a key at most once, and waits for its stored response.
  * @internal
  */
-export async function answerOnce<Input>(
+export async function startAndRespond<Input>(
   saga: Startable<Input>,
   request: KeyedRequest,
   inputOf: (id: string) => Input,
   options: AnswerOptions<Input>,
-  host: Host,
+  context: WaitContext,
 ): Promise<Answer> {
-  const preference = readPreference([host.prefer ?? []].flat().join(', '));
-  const seconds = preference?.waitSeconds ?? host.waitSeconds ?? 10;
-  // Opened before the start, so that it hears of a quick end.
-  const feed = seconds > 0 ? host.feed() : undefined;
+  const preference = readPreference([context.prefer ?? []].flat().join(', '));
+  const seconds = preference?.waitSeconds ?? context.waitSeconds ?? 10;
+  // The feed is opened before the start, so that it does not miss a saga that ends at once.
+  const feed = seconds > 0 ? context.feed() : undefined;
   const result = await saga.start(request, inputOf, options);
   if (result.kind === 'other-body') {
     const detail = `Another saga has used this key in the scope ${JSON.stringify(request.scope)}, or has the same id. If this saga's \`workflow\` was renamed, keep its \`scope\`, because a new one would run the saga again: see "Rename a saga" in the library's manual. Otherwise they are two sagas. Give each saga its own \`scope\`.`;
@@ -134,7 +137,7 @@ export async function answerOnce<Input>(
   // If this fails, the next request or the reconciler stores the result.
   if (waiting !== undefined) {
     saga.awaitResult?.(request, id, waiting.signal).catch((error: unknown) => {
-      if (!waiting.signal.aborted) host.onResultError?.(error);
+      if (!waiting.signal.aborted) context.onResultError?.(error);
     });
   }
   const wait = watchForWait(saga, { ...request, id }, options);
@@ -143,7 +146,7 @@ export async function answerOnce<Input>(
   const sources = feed && { feed, records: saga.options.store.records, shouldEnd: wait.shouldEnd };
   const stored =
     sources && !isWaiting
-      ? await host.untilStored(sources, request, runId, seconds, host.signal)
+      ? await context.untilStored(sources, request, runId, seconds, context.signal)
       : undefined;
   waiting?.abort();
   if (stored !== undefined) return final(id, stored, runId === undefined, applied);

@@ -4,7 +4,7 @@ import { outcomeFeedOf } from '../../postgres/outcome-feed.js';
 import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
 import { defaultError, responseOfError } from './problems.js';
 import type { HttpError, StartProblem } from './problems.js';
-import { answerOnce, isRepeated, keyedRequestOf } from './respond.js';
+import { startAndRespond, isRepeated, keyedRequestOf } from './respond.js';
 import type { AnswerOptions, KeyOwner, Startable, WaitOptions } from './respond.js';
 import { createWaiting } from './waiting.js';
 
@@ -54,9 +54,9 @@ export function createSubmit<Input>(saga: Startable<Input>) {
       if (typeof request === 'string') return rejected(defaultError({ type: request }));
       const { prefer, waitSeconds, signal } = submission;
       const feed = () => outcomeFeedOf(store.pool);
-      const host = { prefer, waitSeconds, signal, feed, untilStored };
+      const context = { prefer, waitSeconds, signal, feed, untilStored };
       try {
-        const answer = await answerOnce(saga, request, inputOf, submission, host);
+        const answer = await startAndRespond(saga, request, inputOf, submission, context);
         if ('problem' in answer) {
           return rejected(defaultError(answer.problem), answer.id ?? answer.problem.id);
         }

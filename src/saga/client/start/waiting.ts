@@ -4,20 +4,20 @@ import type { KeyedRequest, Records, StoredResponse } from '../../postgres/recor
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
 const POLL_INTERVAL_MS = 1_000;
 
-/** Behind a pooler, polling is all there is. It waits a tenth of the time so far, and at least this long. */
+/** Behind a pooler, polling is all there is. A request then waits a tenth of the time so far, and at least this long. */
 const MIN_POLL_INTERVAL_MS = 50;
 
-/** About 100 MB. Further requests get 202 at once. */
+/** This many waits take about 100 MB. Further requests get 202 at once. */
 const MAX_WAITS = 5_000;
 
 interface Sources {
   readonly feed: OutcomeFeed;
   readonly records: Pick<Records, 'find'>;
-  /** Called at each poll. True ends the wait. */
+  /** Each poll calls this, and ends the wait if it returns true. */
   readonly shouldEnd?: () => Promise<boolean>;
 }
 
-/** @param runId of the workflow, if this request started it. */
+/** Waits for a request's stored response. @param runId the workflow's run, if this request started it. */
 export type UntilStored = (
   sources: Sources,
   request: KeyedRequest,
@@ -43,7 +43,7 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS): Unt
     if (isPointless || waits.size >= maxWaits) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       let polling = 0;
-      const settle = (stored: StoredResponse | undefined): void => {
+      const endWith = (stored: StoredResponse | undefined): void => {
         clearTimeout(timeout);
         clearTimeout(pollTimer);
         waits.delete(end);
@@ -51,12 +51,12 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS): Unt
         unsubscribe();
         resolve(stored);
       };
-      const end = (): void => settle(undefined);
+      const end = (): void => endWith(undefined);
       const poll = async (): Promise<void> => {
         polling += 1;
         // If Postgres is down, the wait goes on until its timeout.
         const record = await records.find(request).catch(() => undefined);
-        if (record?.kind === 'completed') settle(record.response);
+        if (record?.kind === 'completed') endWith(record.response);
         else if (record && (await shouldEnd?.().catch(() => false))) end();
         polling -= 1;
       };
@@ -85,7 +85,7 @@ export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS): Unt
       signal?.addEventListener('abort', end);
       const unsubscribe = feed.onSaved(request.workflowId, ({ said }) => {
         // Another run's notice may be about an earlier saga under the same key.
-        if (runId !== undefined && said?.runId === runId) settle(said.answer);
+        if (runId !== undefined && said?.runId === runId) endWith(said.answer);
         else void poll();
       });
     });

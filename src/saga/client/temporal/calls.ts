@@ -17,7 +17,10 @@ type Gate = ReturnType<typeof createGate>;
 /** A client must get its 503 while Temporal hangs. The call may still take effect. */
 const CALL_TIMEOUT_MS = 5_000;
 
-/** Per connection. More calls in flight would only queue in the server and time out. The queue takes about 10 MB. */
+/**
+ * These limits apply per connection. More calls in flight would only queue in the server and time out. The queue takes
+ * about 10 MB.
+ */
 const CALL_LIMITS = { inFlight: 100, waiting: 5_000 };
 
 const gates = new WeakMap<ConnectionLike, Gate>();

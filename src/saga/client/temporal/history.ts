@@ -4,7 +4,10 @@ import type { Payload, SerializationContext } from '@temporalio/common';
 import { callEngine } from './calls.js';
 import { isDamaged, isUnknownToTemporal } from './errors.js';
 
-/** In batches of events, of which one may hold a saga's whole input. A page must arrive within a call's timeout. */
+/**
+ * The page size counts batches of events, of which one may hold a saga's whole input. A page must arrive within a
+ * call's timeout.
+ */
 const PAGE_SIZE = 20;
 
 export type HistoryEvent = NonNullable<
@@ -12,7 +15,7 @@ export type HistoryEvent = NonNullable<
 >[number];
 
 /**
- * @param activityId of the activity whose payload this is.
+ * @param activityId the ID of the activity whose payload this is.
  * @internal
  */
 export async function decodePayload(

@@ -1,6 +1,6 @@
 import type { WorkflowExecutionDescription } from '@temporalio/client';
 
-/** For Temporal's late timers, and for the difference between its clock and ours. */
+/** The margin allows for Temporal's late timers, and for the difference between its clock and ours. */
 const MARGIN_SECONDS = 15;
 
 /**

@@ -6,10 +6,10 @@ import { callEngine } from './calls.js';
 import { EngineUnavailable } from './errors.js';
 import { hasLostActivity } from './lost-activity.js';
 
-/** Half of Temporal's default, so that a killed worker is noticed while the client still waits. */
+/** This timeout is half of Temporal's default, so that a killed worker is noticed while the client still waits. */
 const WORKFLOW_TASK_TIMEOUT = '5s';
 
-/** A round is lost only if the workflow is deleted between the start and the describe. */
+/** A start is repeated only if the workflow is deleted between the rejected start and the describe. */
 const MAX_ROUNDS = 3;
 
 const OUTCOME_WRITES = ['commitSaga', 'finishSaga'];
@@ -42,7 +42,7 @@ export type Found = {
 } & (
   | {
       readonly kind: 'running';
-      /** 0 if no workflow task is pending. */
+      /** The attempt of the pending workflow task, or 0 if there is none. */
       readonly taskAttempt: number;
       /** One entry per pending activity. Only the activity of a stuck call has no deadline. */
       readonly activities?: readonly { readonly hasDeadline: boolean }[];
@@ -52,7 +52,7 @@ export type Found = {
       readonly searchAttributes?: Readonly<Record<string, unknown>>;
     }
   | { readonly kind: 'completed'; readonly result: unknown }
-  /** Failed, terminated, timed out or cancelled. */
+  /** The run has failed or timed out, or was terminated or cancelled. */
   | { readonly kind: 'closed-without-result' }
 );
 

@@ -23,7 +23,7 @@ export function createSignals<Input>(
   { client, store, sweep }: SagaOptions<Input>,
 ) {
   return {
-    /** Sends the actions that no run has been told of. @param repeatsResolves for a run that has missed one. */
+    /** Sends the actions that no run has been told of. @param repeatsResolves true if a run has missed a resolve. */
     sendActions: async (saga: SagaRef, repeatsResolves = false): Promise<void> => {
       const due = (await store.stuckCalls.actionsOf(saga)).filter(
         ({ action, isSignalled }) => !isSignalled || (repeatsResolves && action === 'resolve'),

@@ -44,7 +44,7 @@ function storedWaits(
   );
 }
 
-/** How to start a saga's workflow, or its repair. */
+/** Returns the options that start a saga's workflow, or its repair. */
 export async function workflowOptions<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,

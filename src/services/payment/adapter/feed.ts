@@ -5,7 +5,7 @@
 import type { ChangePage } from '../payments.js';
 import { noteChanges, readChanges } from './change-rows.js';
 import type { Context } from './context.js';
-import { finishesWithin } from './finishes-within.js';
+import { within } from '../../../util/within.js';
 import { pagesOf } from './pages.js';
 import { findByPaymentIds } from './payment-rows.js';
 import type { ProviderEvent } from './provider.js';
@@ -83,7 +83,8 @@ export function createFeed(
         if (!signal.aborted) logger.warn({ err }, "Could not list the provider's events.");
       })
       .finally(() => (polling = undefined));
-    await finishesWithin(polling, WAIT_MS);
+    // A slow poll goes on, and a later read gets its changes.
+    await within(WAIT_MS, polling).catch(() => undefined);
     return readChanges(pool, cursor);
   };
 }

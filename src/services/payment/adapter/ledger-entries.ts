@@ -1,7 +1,7 @@
 import type pg from 'pg';
 import type { LedgerEntry } from '../payments.js';
 
-/** About 20 MB. */
+/** This many entries take about 20 MB. */
 const MAX_ENTRIES = 100_000;
 
 /** The ledger, derived from the adapter's rows. A refund made outside this service has the provider's id as its key. */

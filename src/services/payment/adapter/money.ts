@@ -32,7 +32,8 @@ export async function syncDispute(
 
 /** Whether a dispute rules out a refund now. */
 export async function isDisputed(context: Context, row: CreatedRow): Promise<boolean> {
-  // Such a provider is asked only about a known dispute, and decides by itself if that cannot be read.
+  // A provider that rejects disputed refunds is asked only about a known dispute, and decides by itself if that cannot
+  // be read.
   if (context.provider.rejectsDisputedRefunds)
     return row.dispute !== null && rulesOutRefunds(await syncDispute(context, row));
   const dispute = await syncDispute(context, row);

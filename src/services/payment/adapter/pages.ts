@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unknownOutcome } from './provider-errors.js';
 
-/** At most 10 pages a second. Stripe allows 25 calls per endpoint. */
+/** The pause allows at most 10 pages a second. Stripe allows 25 calls per endpoint. */
 const PAUSE_MS = 100;
 const RETRIES = 6;
 

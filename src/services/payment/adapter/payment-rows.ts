@@ -16,7 +16,7 @@ export interface PaymentRow extends ChargeRef {
   readonly state: 'open' | 'authorized' | 'paid' | 'refunded' | 'declined' | 'voided';
   readonly declineCode: string | null;
   readonly isCompensated: boolean;
-  /** As it was last read. */
+  /** The dispute as it was last read. */
   readonly dispute: Dispute | null;
   readonly attempt: number;
   readonly createdAt: Date;

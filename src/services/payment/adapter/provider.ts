@@ -34,7 +34,7 @@ export interface ProviderPayment {
 }
 
 export interface PaymentPage {
-  /** Only payments that `create` made. */
+  /** The page lists only payments that `create` made. */
   readonly payments: readonly ProviderPayment[];
   /** When the newest payment on this page was created, by the provider's clock. */
   readonly newest?: Date | undefined;
@@ -51,7 +51,7 @@ export interface NewRefund {
 
 export interface ProviderRefund {
   readonly id: string;
-  /** Undefined for a refund that `refund` did not make. */
+  /** The refund's key, or undefined for a refund that `refund` did not make. */
   readonly refundKey?: string | undefined;
   readonly amount: number;
   readonly status: 'pending' | 'succeeded' | 'failed';

@@ -3,7 +3,7 @@
  * payments at the start, when a row that this process knows is gone, before a compensation reports that nothing was
  * charged, and on a schedule.
  */
-import { finishesWithin } from './finishes-within.js';
+import { within } from '../../../util/within.js';
 import { keepDoing } from '../../../util/keep-doing.js';
 import { providerUnavailable } from '../problems.js';
 import { createAdoption } from './adoption.js';
@@ -26,7 +26,7 @@ export interface Recovery {
   adoptLost(): Promise<void>;
   /** Adopts payments only if rows may be missing. @returns whether it did. @throws Problem 503. */
   catchUp(): Promise<boolean>;
-  /** Like `catchUp`, for a charge that is about to be created. It does not wait for a long adoption. */
+  /** Works like `catchUp`, for a charge that is about to be created. It does not wait for a long adoption. */
   catchUpOn(chargeKey: string): Promise<boolean>;
   /** Names a payment whose id has just been committed. If its row disappears, the database was restored. */
   remember(paymentId: string): void;
@@ -53,9 +53,8 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
     });
 
   async function adoptLost(): Promise<void> {
-    if (await finishesWithin(adoptOnce(), WAIT_MS)) return;
     const detail = "The service is still listing the provider's payments. Repeat the call.";
-    throw providerUnavailable({ detail });
+    await within(WAIT_MS, adoptOnce(), () => providerUnavailable({ detail }));
   }
 
   async function isBehind(): Promise<boolean> {
@@ -86,7 +85,13 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   async function catchUpOn(chargeKey: string): Promise<boolean> {
     if (!(await isBehind())) return false;
     const spentMs = adoptingSince === undefined ? 0 : performance.now() - adoptingSince;
-    if (await finishesWithin(adoptOnce(), HEAD_START_MS - spentMs)) return true;
+    const stillListing = new Error('The listing has used up its head start');
+    try {
+      await within(Math.max(HEAD_START_MS - spentMs, 0), adoptOnce(), () => stillListing);
+      return true;
+    } catch (error) {
+      if (error !== stillListing) throw error;
+    }
     if (await adoption.searchAndAdopt(chargeKey)) return true;
     const isNewInstall = losses === 1 && !(await adoption.hasCheckpoint());
     if (!isNewInstall) await adoptLost();

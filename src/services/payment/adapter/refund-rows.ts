@@ -34,8 +34,9 @@ export const totalOf = (refunds: readonly RefundRow[]): number =>
   refunds.reduce((sum, { status, amount }) => (status === 'failed' ? sum : sum + amount), 0);
 
 /**
- * Like `totalOf`, but later dashboard refunds take over the reservation of a refund whose outcome is unknown. An operator
- * who resolves such a refund often makes it at the provider. If both are paid, the provider still caps their sum.
+ * Adds up refunds like `totalOf`, but later dashboard refunds take over the reservation of a refund whose outcome is
+ * unknown. An operator who resolves such a refund often makes it at the provider. If both are paid, the provider still
+ * caps their sum.
  */
 function reservedOf(oldestFirst: readonly RefundRow[]): number {
   let [total, unknown] = [totalOf(oldestFirst), 0];

@@ -32,7 +32,7 @@ export async function observe(
   const unpaid = row.isCompensated ? 'voided' : 'declined';
   const undecided = status === 'created' || status === 'pending' || status === 'declined';
   const state = undecided ? row.state : status === 'canceled' ? unpaid : status;
-  // Saved before the cancel, which erases it at the provider.
+  // The decline code is saved before the cancel, which erases it at the provider.
   const code =
     status === 'paid' || status === 'pending' ? null : (payment.declineCode ?? rejection);
   const declineCode = row.declineCode ?? code ?? null;
@@ -115,7 +115,10 @@ async function move(
   throw providerUnavailable({ detail, cause: error });
 }
 
-/** Only for calls that the payment's state guards. The caller's retry, after its pause, uses the new key. */
+/**
+ * Advances the provider's key. Use it only for calls that the payment's state guards. The caller's retry, after its
+ * pause, uses the new key.
+ */
 export async function useNextKey({ pool }: Context, row: PaymentRow): Promise<void> {
   await savePayment(pool, row, { attempt: row.attempt + 1 });
 }

@@ -42,7 +42,7 @@ export function createDemoLedger(pool: pg.Pool): Payments {
     compensate: (key, ref) => compensate(pool, key, ref),
     refund: (key, request) => refund(pool, key, request),
 
-    // Under the lock, so that a read with a higher version never has an older state.
+    // The read holds the lock, so that one with a higher version never has an older state.
     read: (chargeKey) =>
       withCharge(pool, chargeKey, undefined, (_tx, stored) =>
         Promise.resolve(stored && toDetails(stored)),

@@ -15,10 +15,10 @@ import type {
   TotalsPage,
 } from '../payments.js';
 
-/** About 20 MB: more than any test run leaves, so that a test can add them all up. */
+/** This many entries take about 20 MB. No test run leaves more, so a test can add them all up. */
 const MAX_ENTRIES = 100_000;
 
-/** As in Stripe's lists. */
+/** The page size is the same as in Stripe's lists. */
 const PAGE_SIZE = 100;
 
 export type Capture = 'automatic' | 'manual';
@@ -162,7 +162,7 @@ const ENTRIES = `
   where $1::text is null or order_id = $1
   order by created_at desc, position desc limit $2`;
 
-/** With ties, because the next page begins after this one's last position. */
+/** A page includes ties, because the next page begins after this one's last position. */
 const CHANGES = `
   select charge_key as "chargeKey", order_id as "orderId", position::text from charge_changes
   where position > $1 order by charge_changes.position fetch first ${PAGE_SIZE} rows with ties`;

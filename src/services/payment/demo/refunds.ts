@@ -31,7 +31,7 @@ export async function compensate(
     if (stored === undefined || stored.amountCharged === 0) return { outcome, isFirst };
     const hasRefunded = isFirst && remainderOf(stored) > 0;
     if (hasRefunded) await setCompensationPending(tx, chargeKey, pendingReasonOf(stored));
-    // Returned and not thrown, so that a pending refund commits.
+    // The problem is returned and not thrown, so that a pending refund commits.
     const problem = whyNotRefunded((await readCharge(tx, chargeKey)) ?? stored);
     if (problem !== undefined) return problem;
     if (!isFirst) await setCompensationPending(tx, chargeKey, null);

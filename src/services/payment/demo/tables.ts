@@ -24,7 +24,7 @@ interface RefundState {
   /** Null unless the refund has failed. */
   readonly failureCode: string | null;
   readonly pendingReason: string | null;
-  /** Stored as `is_outside`. */
+  /** This flag is stored as `is_outside`. */
   readonly isDashboardRefund?: boolean;
 }
 

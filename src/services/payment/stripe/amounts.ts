@@ -26,7 +26,7 @@ export function toStripeAmount(amount: number, currency: string): number {
 export const fromStripeAmount = (amount: number, currency: string): number =>
   shift(amount, -extraDecimals(currency));
 
-/** For an amount that others have chosen, such as a dispute's. The contract has no fractions of a minor unit. */
+/** Converts an amount that others have chosen, such as a dispute's. The contract has no fractions of a minor unit. */
 export const reportedAmount = (amount: number, currency: string): number =>
   Math.ceil(fromStripeAmount(amount, currency));
 

@@ -74,7 +74,7 @@ export function translate(error: unknown, log: Log, isCreate = false): Error {
   return isValid ? new Rejected(codeOf(error)) : new InvalidRequest(codeOf(error), message);
 }
 
-/** Like `translate`, for a read of one payment or of its refunds. */
+/** Works like `translate`, for a read of one payment or of its refunds. */
 export function translateRead(error: unknown, log: Log, paymentId: string): Error {
   if (error instanceof Stripe.errors.StripeError && error.code === 'resource_missing') {
     const message = `Stripe does not know the payment ${paymentId}. It may belong to a sandbox or to another account.`;

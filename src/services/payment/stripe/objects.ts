@@ -77,7 +77,7 @@ export function toRefund(refund: Stripe.Refund): ProviderRefund {
   };
 }
 
-/** Undefined for a refund that the service did not make. */
+/** Returns a refund's key, or undefined for a refund that the service did not make. */
 export const refundKeyOf = (refund: Stripe.Refund): string | undefined =>
   metadataOf(refund)['refund_key'];
 

@@ -21,7 +21,7 @@ const Code = Type.Optional(Type.String({ pattern: '^\\w{1,64}$' }));
 const Result = Type.Enum(['succeeded', 'failed']);
 const OrderParams = Type.Object({ orderId: OrderId }, closed);
 
-export function addRehearsalRoutes(
+export function addSimulationRoutes(
   app: HttpApp,
   { pool, notify }: ServiceDeps,
   ledger: Payments,

@@ -43,7 +43,7 @@ export class FailedRead extends CommandFailure {
 }
 
 /** Reads from a service. If the service is busy, all reads pause, for at least its `Retry-After`. */
-export function createPatientReader(
+export function createRetryingReader(
   name: string,
   service: Service,
   note: (line: string) => void,
@@ -59,7 +59,7 @@ export function createPatientReader(
     if (spacingMs > 0) lastSpacedAt = performance.now();
   }
 
-  /** Not `AbortSignal.any`, which leaves an entry on the long-lived signal for each call. */
+  /** Makes one call. It avoids `AbortSignal.any`, which leaves an entry on the long-lived signal for each call. */
   async function call(path: string, tenant?: string): ReturnType<typeof callService> {
     const own = new AbortController();
     const abort = (): void => own.abort(new Error('it did not respond in time'));

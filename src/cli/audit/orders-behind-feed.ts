@@ -9,10 +9,10 @@ import { changesOf } from '../../platform/downstream/charges.js';
 import { parsedFrom } from '../read-from.js';
 import type { ReadCharge } from './charges.js';
 import type { AuditedOrders } from './orders.js';
-import type { Read } from './patient-reader.js';
+import type { Read } from './retrying-reader.js';
 
 /** @returns the earlier orders that do not know yet of a refund or a dispute in the period. */
-export async function unheardChanges(
+export async function ordersBehindFeed(
   {
     orders,
     payment,

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { reasonOf } from '../../../util/reason-of.js';
+import { reasonOf } from '../../util/reason-of.js';
 import {
   cancelledOutcome,
   confirmedOutcome,
@@ -10,7 +10,7 @@ import {
   repairWorkflowId,
   RESOLVED_BY_OPERATOR,
   stepsAfter,
-} from '../../common/index.js';
+} from '../common/index.js';
 import type {
   Decision,
   RecordRef,
@@ -20,21 +20,21 @@ import type {
   SagaRef,
   SagaStart,
   StepRecord,
-} from '../../common/index.js';
-import type { Report } from '../../postgres/derived-state.js';
-import type { StoredResponse } from '../../postgres/records.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
-import { toStored } from '../options.js';
-import type { SagaOptions } from '../options.js';
-import { startOf } from '../temporal/history.js';
-import { completedRun, lookUp } from '../temporal/runs.js';
-import type { CompletedRun } from '../temporal/runs.js';
-import type { HistoryFacts, HistorySync } from './sync-from-history.js';
+} from '../common/index.js';
+import type { Report } from '../postgres/derived-state.js';
+import type { StoredResponse } from '../postgres/records.js';
+import type { OpenSaga } from '../postgres/saga-store.js';
+import { toStored } from './options.js';
+import type { SagaOptions } from './options.js';
+import { startOf } from './temporal/history.js';
+import { completedRun, lookUp } from './temporal/runs.js';
+import type { CompletedRun } from './temporal/runs.js';
+import type { HistoryFacts, HistorySync } from './recovery/sync-from-history.js';
 
 export interface OutcomeToSave {
   readonly outcome: SagaOutcome;
   readonly record: RecordRef;
-  /** Derived from the outcome if they are not known. */
+  /** The steps are derived from the outcome if they are not given. */
   readonly steps?: readonly StepRecord[] | null;
   readonly ttlSeconds?: number;
   readonly runId?: string | undefined;
@@ -60,7 +60,7 @@ export type Outcomes<Input> = ReturnType<typeof createOutcomes<Input>>;
 export function createOutcomes<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
-  { readHistories, recall }: HistorySync,
+  { readHistories, storeHistoryFacts }: HistorySync,
   onCommit?: OnCommit<Input>,
 ) {
   const { client, store, limits, legacy } = options;
@@ -159,14 +159,14 @@ export function createOutcomes<Input>(
     }));
   }
 
-  /** A row with the input and the plan that its workflow's run has. */
+  /** Returns the row with the input and the plan that its workflow's run has. */
   async function asStarted(row: OpenSaga<Input>, runId: string): Promise<OpenSaga<Input>> {
     if (!isIdDerived) return row;
     const { input, plan } = await sagaOfRun(row.workflowId, runId);
     return { ...row, input, plan };
   }
 
-  /** The saga as a run's input has it, with the plan that it was started with. */
+  /** Returns the saga as a run's input has it, with the plan that it was started with. */
   async function sagaOfRun(workflowId: string, runId: string): Promise<SagaInstance<Input>> {
     const { input, at } = await startOf(client, workflowId, runId);
     const saga = legacy?.decode(input, workflowId) ?? (input as SagaStart<Input>);
@@ -183,7 +183,7 @@ export function createOutcomes<Input>(
     }
     const saga = await sagaOfRun(workflowId, run.runId);
     await store.restore(saga, run.memo);
-    await recall(saga);
+    await storeHistoryFacts(saga);
   }
 
   /**
@@ -202,7 +202,7 @@ export function createOutcomes<Input>(
     }
     if (definition.isForwardOnly) return row;
     if (row === undefined) await restoreRows(saga.workflowId);
-    else if (await hasCompensated(row)) await recall(row);
+    else if (await hasCompensated(row)) await storeHistoryFacts(row);
     else return row;
     return store.read(saga.tenant, saga.id);
   }
