@@ -116,6 +116,19 @@ describe('the manual agrees with the repository:', () => {
     for (const [, file = '', title = ''] of tests) assert.ok(hasTest(read(file), title), title);
   });
 
+  it('the map of one order names functions that their files declare', () => {
+    const places = [...read('docs/architecture.md').matchAll(/`(\w+)` in `(src\/[^`]+)`/g)];
+
+    assert.ok(places.length > 20);
+    for (const [, name = '', file = ''] of places) {
+      const declaration = new RegExp(
+        `(?:function|const) ${name}\\b|^ +(?:async )?${name}\\(.*\\{$`,
+        'm',
+      );
+      assert.ok(declaration.test(read(file)), `${name} in ${file}`);
+    }
+  });
+
   it('every metric has a row', () => {
     const rows = namesIn(read('docs/operations.md'), /^\| `(order_saga_[a-z_]+)`/gm);
     const metrics = within('src/')
