@@ -63,12 +63,17 @@ async function runValid(seed: string, mode: Mode): Promise<number | null> {
   return exit;
 }
 
-/** Uses the commit hash, so that a rerun repeats the plan. Without git, the seed is random. */
+/**
+ * Uses the commit hash, so that a rerun repeats the plan. The seed is random without git, and with `TEST_SEED=random`,
+ * which the weekly workflow sets.
+ */
 function drawnSeed(): string {
+  const random = randomBytes(5).toString('hex');
+  if (process.env['TEST_SEED'] === 'random') return random;
   try {
     return execFileSync('git', ['rev-parse', '--short=10', 'HEAD'], { encoding: 'utf8' }).trim();
   } catch {
-    return randomBytes(5).toString('hex');
+    return random;
   }
 }
 

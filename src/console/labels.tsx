@@ -23,7 +23,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
       {known.map(([label, value]) => (
         <div key={label}>
           <dt>
-            <bdi>{label}</bdi>
+            <bdi>{withBreaks(label)}</bdi>
           </dt>
           <dd>
             <bdi>{value}</bdi>
@@ -67,3 +67,7 @@ export function Failure({ text }: { readonly text: string }) {
     </p>
   );
 }
+
+/** Lets a name such as `taxTransactionId` or `tax_id` wrap between its words. */
+const withBreaks = (name: string): ComponentChildren =>
+  name.split(/(?<=\p{Ll})(?=\p{Lu})|(?<=_)/u).map((word, index) => [index > 0 && <wbr />, word]);

@@ -25,10 +25,15 @@ export const isProgrammingError = (stack: string): boolean => PROGRAMMING_ERROR.
 export const headlineOf = (stack: string): string =>
   stack.replace(SOURCE_QUOTE, '').split(/\n\s+at /)[0] ?? '';
 
-/** The innermost frames outside Node and the dependencies, each like "at placeOrder (place-order.ts:17:5)". */
-export const ownFramesOf = (stack: string): string[] =>
-  stack
+/**
+ * Returns the innermost frames outside Node and the dependencies, each like "at placeOrder (place-order.ts:17:5)".
+ * If the saga library has thrown, they also include the line that called it.
+ */
+export function ownFramesOf(stack: string): string[] {
+  const frames = stack
     .split('\n')
     .filter((line) => FRAME.test(line) && /:\d+/.test(line) && !/node_modules|\bnode:/.test(line))
-    .slice(0, MAX_FRAMES)
     .map((line) => line.trim());
+  const caller = frames.findIndex((frame) => !frame.includes('/src/saga/'));
+  return frames.filter((_frame, index) => index < MAX_FRAMES || index === caller);
+}

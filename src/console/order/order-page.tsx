@@ -88,7 +88,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             Order <code>{orderId}</code>
           </p>
           <h1 ref={heading} tabIndex={-1}>
-            {formatMoney(order.amount, order.currency)} <span class="quiet">{order.currency}</span>{' '}
+            <Total amount={order.amount} currency={order.currency} />{' '}
             <Status order={order} refunds={refunds} />
           </h1>
           <p class="money">{moneyStatement(order, refunds)}</p>
@@ -173,5 +173,16 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       </div>
       {dialog}
     </article>
+  );
+}
+
+/** Shows an amount with its currency's code, unless the amount has that already, as in "CHF 45.00". */
+function Total({ amount, currency }: { readonly amount: number; readonly currency: string }) {
+  const text = formatMoney(amount, currency);
+  return (
+    <>
+      {text}
+      {!text.includes(currency) && <span class="quiet"> {currency}</span>}
+    </>
   );
 }

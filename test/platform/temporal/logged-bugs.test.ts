@@ -18,6 +18,15 @@ describe('a warning of the Temporal SDK', () => {
     assert.deepEqual(bugIn('Failing workflow task', { failure }), bug);
   });
 
+  it('names the workflow’s line if the library has thrown, as for a misspelt step', () => {
+    const inner = [1, 2, 3, 4, 5].map(
+      (line) => `at step (/app/src/saga/workflow/saga.ts:${line}:1)`,
+    );
+    const stack = ['TypeError: no step', ...inner, FRAME].join('\n    ');
+
+    assert.equal(bugIn('Workflow failed', { error: { stack } })?.frames.at(-1), FRAME);
+  });
+
   it('gives the message of a history that does not replay', () => {
     const failure = 'Failure { message: "Nondeterminism error", source: "", stack_trace: "" }';
 
