@@ -45,7 +45,7 @@ export const DECISION_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: START_OVER,
-        find: "if (kind === 'queued') return run(withNewDeadline(failed, 0));",
+        find: "if (kind === 'queued') return runActivity(withNewDeadline(failed, 0));",
         replace: '',
       },
     ],

@@ -94,7 +94,7 @@ async function run(scenario: Scenario) {
 
   async function poll(worker: Worker) {
     for (;;) {
-      await worker.limit!.throttle.takePollTurn(signal);
+      await worker.limit.throttle.takePollTurn(signal);
       await queue.poll(worker);
     }
   }
