@@ -36,26 +36,21 @@ const overBare =
     rate(round, ours, phase) / rate(round, bare, phase);
 
 export function ratiosTable(rows: readonly Row[]): string {
-  const loaded = DELAYS_MS.map((delayMs) => orders(delayMs, MANY));
-  const line = (name: string, ratios: readonly Ratio[]): string[] => [
-    name,
-    ...MODES.map((mode) =>
-      ratios
-        .map((ratio) => perRound(rows, (round) => ratio(round, mode)))
-        .map((value) => (Number.isFinite(value) ? value.toFixed(2) : '–'))
-        .join(', '),
-    ),
-  ];
+  const lines = (name: string, ratioAt: (delayMs: number) => Ratio): string[][] =>
+    DELAYS_MS.map((delayMs) => [
+      name,
+      `${number(delayMs)} ms`,
+      ...MODES.map((mode) => perRound(rows, (round) => ratioAt(delayMs)(round, mode))).map(
+        (value) => (Number.isFinite(value) ? value.toFixed(2) : '–'),
+      ),
+    ]);
   return [
-    `Three ratios in a cell are for ${new Intl.ListFormat('en-GB').format(DELAYS_MS.map(number))} ms:`,
+    'These ratios compare Order Saga with the other systems of the same run:',
     table(
-      ['Ratio', 'regular', 'local'],
+      ['Ratio', 'Payment delay', 'regular', 'local'],
       [
-        line(
-          `p50 ÷ the better of DBOS and Restate, ${FEW} in flight`,
-          DELAYS_MS.map(overBetterPeer),
-        ),
-        line('Orders/s ÷ bare workflow', loaded.map(overBare)),
+        ...lines(`p50 ÷ the better of DBOS and Restate, ${FEW} in flight`, overBetterPeer),
+        ...lines('Orders/s ÷ bare workflow', (delayMs) => overBare(orders(delayMs, MANY))),
       ],
     ),
   ].join('\n\n');

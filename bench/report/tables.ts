@@ -43,7 +43,7 @@ export function resultsSection({ meta, failures, rows }: Results): string {
     'Latency is p50/p99 in ms, by payment delay and orders in flight:',
     latencyTable(rows),
     paragraph(
-      `Throughput is in orders/s with ${MANY} in flight, and in replays/s with ${REPLAYS.inFlight}.`,
+      `Throughput is by payment delay, with ${MANY} orders or ${REPLAYS.inFlight} replays in flight.`,
       `Downstream calls, Temporal actions, CPU and disk writes are per order at ${number(COSTS.delayMs)} ms. Memory is the peak:`,
     ),
     costTable(rows),
@@ -108,8 +108,8 @@ function costTable(rows: readonly Row[]): string {
   return table(
     [
       'System',
-      ...DELAYS_MS.map((delayMs) => `${number(delayMs)} ms`),
-      'Replays',
+      ...DELAYS_MS.map((delayMs) => `Orders/s at ${number(delayMs)} ms`),
+      'Replays/s',
       'Calls',
       'Actions',
       'CPU ms',

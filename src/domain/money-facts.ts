@@ -1,4 +1,4 @@
-/** What is stored about an order's money. `moneyOf` derives the amounts. docs/architecture.md#money-terms has the terms. */
+/** What is stored about an order's money. `moneyOf` derives the amounts. resolve-covers.ts has the terms. */
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
 import type { Order } from './order.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';

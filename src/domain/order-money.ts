@@ -1,6 +1,6 @@
 /**
  * Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`.
- * docs/architecture.md#money-terms defines the terms.
+ * resolve-covers.ts defines the terms.
  */
 import { amountDisputed } from './dispute.js';
 import { isEnded, isLive, paymentStepOf, refundUnder, resolveOf, totalOf } from './money-facts.js';

@@ -1,6 +1,15 @@
 /**
- * Who returns the money of each resolve: the operator or the provider. docs/architecture.md#money-terms defines the
- * terms, and docs/operations.md#how-the-order-counts-a-resolve has the rules.
+ * Works out how each resolve counts, by the rules in docs/architecture.md#how-an-order-counts-a-resolve.
+ *
+ * The money rules in this folder use these terms:
+ *
+ * - An own refund was requested through the API. A dashboard refund was made at the provider.
+ * - A resolve takes over a stuck refund or compensation. It is paid outside if the operator does not use the provider.
+ * - A settlement is a resolve without a stuck call: of `money-kept`, or of a failed refund.
+ * - A resolve's terms are what it stores: the payment's view at that moment, and whether it is paid outside. A signal
+ *   that is sent through Temporal alone gets the stored view.
+ * - A cover says how a resolve counts. Its part "by operator" counts as returned, although the provider does not report it.
+ * - A linked refund is the provider's refund that is the same money as a resolve.
  */
 import type { Intervention } from '../saga/model/index.js';
 import { amountDisputed, rulesOutRefunds } from './dispute.js';

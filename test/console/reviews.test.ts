@@ -24,7 +24,7 @@ describe('the console of a shop with a review', function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
     shop = await startShopServices(
       ({ name, isCompensation }) => (name === 'points' && !isCompensation ? review : 'works'),
-      () => ({ score: 12 }),
+      () => ({ score: 12, taxTransactionId: 'tx_1' }),
     );
     const env = { ...shop.env, ORDER_STEPS: shop.env.ORDER_STEPS.replace('points=', 'review=') };
     [stack, browser] = await Promise.all([startStack(env), startBrowser()]);
@@ -37,8 +37,8 @@ describe('the console of a shop with a review', function () {
     await shop.close();
   });
 
-  async function place(): Promise<string> {
-    const { json } = await stack.post(ORDER, { headers: { prefer: 'respond-async' } });
+  async function place(order = ORDER): Promise<string> {
+    const { json } = await stack.post(order, { headers: { prefer: 'respond-async' } });
     const orderId = String(json['orderId']);
     await page.goto(`http://127.0.0.1:${stack.env['PORT']!}/#${orderId}`);
     return orderId;
@@ -64,6 +64,17 @@ describe('the console of a shop with a review', function () {
       steps.find(({ name }) => name === 'custom#review')?.expiresAt,
     );
     await checkBothWidths('review');
+  });
+
+  it('names a currency once, and wraps the name of a detail between its words', async () => {
+    review = 'works';
+    await place({ ...ORDER, currency: 'CHF' });
+    await sees(page.locator('h1 .badge'), 'Paid');
+
+    assert.match(await page.locator('h1').innerText(), /^CHF\s45\.00\sPaid$/);
+    const name = page.locator('dt bdi', { hasText: 'taxTransactionId' }).first();
+    assert.equal(await name.innerHTML(), 'tax<wbr>Transaction<wbr>Id');
+    await checkBothWidths('details');
   });
 
   it('calls a rejected refund rejected, and gives the CLI’s instruction after a resolve', async () => {

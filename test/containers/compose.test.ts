@@ -267,7 +267,13 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     await shop.compose('down', '--volumes');
 
     restore = `BACKUP=backups/${backup}\n${take(/pg_restore/)}`;
-    await paste(restore + take(/is_in_doubt/) + take(/up --wait worker/) + take(/doctor/));
+    await writeFile(
+      join(shop.folder, 'restore.sql'),
+      await fromDeployment(/update persistent_calls.*/),
+    );
+    await paste(
+      restore + take(/migrate/) + take(/restore\.sql/) + take(/up --wait worker/) + take(/doctor/),
+    );
 
     assert.deepEqual(others, []);
     assert.equal((await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077, 0);
@@ -300,6 +306,22 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     assert.equal(exitCode, 5);
     assert.match(stdout, new RegExp(`^fail +payment ledger .*${orderId}`, 'm'));
     assert.match(stdout, new RegExp(`^warn +inventory ledger .*${orderId}`, 'm'));
+  });
+
+  it('removes the webhook endpoints of a copy', async () => {
+    await shop.compose('stop', 'worker');
+    const endpoint = await shop.send('/webhook-endpoints', {
+      body: { url: 'https://shop.example.com/events' },
+    });
+    assert.equal(endpoint.status, 201);
+    await writeFile(
+      join(shop.folder, 'isolate.sql'),
+      await fromDeployment(/update webhook_endpoints[^`]*/),
+    );
+
+    await paste(await fromDeployment(/docker compose .* < isolate\.sql/));
+
+    assert.equal((await shop.get(`/webhook-endpoints/${String(endpoint.json['id'])}`)).status, 404);
   });
 
   it('has no other command', () => {
@@ -360,6 +382,9 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     });
 
   const read = (file: string): Promise<string> => readFile(join(shop.folder, file), 'utf8');
+
+  const fromDeployment = async (text: RegExp): Promise<string> =>
+    text.exec(await read('docs/deployment.md'))![0];
 
   const startsOf = (services: readonly string[]): Promise<string[]> =>
     Promise.all(

@@ -34,7 +34,7 @@ describe("the benchmark's report:", () => {
       row('dbos', orders(1_500, 4), { p50Ms: 1_500 }),
     ];
 
-    assert.match(ratiosTable(rows), /4 in flight \| –, 1\.50, – \| –, –, – \|/);
+    assert.match(ratiosTable(rows), /4 in flight \| 400 ms \| 1\.50 \| – \|/);
   });
 
   it('divides each mode by its own bare workflow, within a round', () => {
@@ -46,7 +46,7 @@ describe("the benchmark's report:", () => {
       row('ours-local', phase, { perSecond: 400, round: 2 }),
     ];
 
-    assert.match(ratiosTable(rows), /bare workflow \| –, –, – \| 0\.80, –, – \|/);
+    assert.match(ratiosTable(rows), /bare workflow \| 0 ms \| – \| 0\.80 \|/);
   });
 
   it('scales the cost per order, and names the busiest process', () => {
