@@ -67,7 +67,7 @@ interface StepPost<Result> extends KeyedPost {
    * Picks the fields that the workflow gets from a success. They must be JSON, and they enter the history.
    * Throw if a needed field is missing: the outcome is then unknown, and the call is repeated under its key.
    */
-  readonly result?: (body: Body) => Result;
+  readonly result?: (body: Body) => Result | Promise<Result>;
   /** Checks the body of a 202. */
   readonly isPending?: (body: Body) => boolean;
   /** The body for a service that rejects `body` as malformed, as the payment service of 0.1.0 does with a `description`. */
@@ -105,7 +105,7 @@ export async function postStep(
       attempt.detailFields?.includes(name),
     );
     try {
-      return { ...Object.fromEntries(details), ...fieldsOf(call.result(body)) };
+      return { ...Object.fromEntries(details), ...fieldsOf(await call.result(body)) };
     } catch (error) {
       throw unknownOutcome(call, response, attempt, reasonOf(error));
     }
@@ -136,10 +136,10 @@ export async function postStep(
   });
 }
 
-/** Rejects what would lose its value as a step's result, such as a promise, a list or a string. */
+/** Rejects what would lose its value as a step's result, such as a list or a string. */
 function fieldsOf(result: object): object {
   if (Object.prototype.toString.call(result) === '[object Object]') return result;
-  throw new TypeError('`result` must return an object with fields, and cannot be async');
+  throw new TypeError('`result` must return an object with fields');
 }
 
 function flawOfSuccess(
@@ -229,7 +229,7 @@ function unknownOutcome(
       : causeOf(response);
   const capture = partialCaptureIn(response.body);
   return ApplicationFailure.create({
-    type: FAILURES.stepUnknown,
+    type: response.status === 429 ? FAILURES.stepLimited : FAILURES.stepUnknown,
     ...(capture && response.status === 503 && { details: [capture] }),
     message: `${describe(call, response)}${why}`,
     ...(nextRetryDelay !== undefined && { nextRetryDelay }),
@@ -239,7 +239,7 @@ function unknownOutcome(
 /** Explains an error response, as in " (payment_unreadable: the provider has charged $20.00)". */
 function causeOf({ status, problem, body = {} }: ServiceResponse): string {
   // A framework's own error may quote the order, so the message does not.
-  if (status >= 400 && status < 500 && problem === undefined)
+  if (status >= 400 && status < 500 && status !== 429 && problem === undefined)
     return '. "npx order-saga conformance" shows the body';
   const { failureCode } = factsOf(body);
   if (failureCode === undefined) return '';

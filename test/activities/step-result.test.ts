@@ -44,14 +44,25 @@ describe('a step with `result`', () => {
       message: '/taxes returned 201 with a body that does not confirm the call: it lacks "taxId"',
     }));
 
-  it('is not done with a promise or a list, whose value would be lost', async () => {
-    for (const value of [Promise.resolve({ taxId: 'tx 1' }), ['tx 1']]) {
-      await assert.rejects(
-        call({}, () => value),
-        /`result` must return an object with fields/,
-      );
-    }
+  it('is not done with a list, whose value would be lost', () =>
+    assert.rejects(
+      call({}, () => ['tx 1']),
+      /`result` must return an object with fields/,
+    ));
+
+  it('awaits an async function, and its error', async () => {
+    const pickLater = (body: Body) => Promise.resolve(body).then(pickTaxId);
+
+    assert.deepEqual(await call({ taxId: 'tx 1' }, pickLater), { taxId: 'tx 1' });
+    await assert.rejects(call({}, pickLater), { type: 'StepUnknown', message: /lacks "taxId"/ });
   });
+
+  it('is limited by a 429, also at a service that was built by hand', () =>
+    assert.rejects(call({ status: 429 }), {
+      type: 'StepLimited',
+      nonRetryable: false,
+      message: '/taxes returned 429 without a problem document of the service',
+    }));
 
   it('needs no result for a rejection', () =>
     assert.rejects(call({ type: '/problems/unregistered', status: 422 }), {

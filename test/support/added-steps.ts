@@ -15,6 +15,11 @@ const SERVICES: Readonly<Record<string, Respond>> = {
   // For example, GIFTS: (key) => ({ giftKey: key, outcome: 'withdrawn' }),
 };
 
+/** Replace here each added activity that calls no `service(…)`, such as one with a vendor's SDK. A whole stack ignores this. */
+const STUBS: Partial<Activities> = {
+  // For example, bookCourier: () => Promise.resolve({ bookingId: 'booking-1' }),
+};
+
 const BUILT_IN = ['check', 'payment', 'inventory', 'custom', 'capture'];
 
 /** @param name in a plan, such as `custom#points`. */
@@ -33,6 +38,7 @@ export const withAddedActivities = (builtIn: Partial<Activities>): Activities =>
     ...Object.fromEntries(
       ADDED_ACTIVITIES.map((name) => [name, (...args: never[]) => runAdded(name, args)]),
     ),
+    ...STUBS,
     ...builtIn,
   }) as Activities;
 

@@ -1,7 +1,7 @@
 import { json } from 'node:stream/consumers';
 import { startServer } from './local-server.js';
 
-/** Makes a response's body. A numeric `status` in it is also the HTTP status, which is otherwise 201. */
+/** Makes a response's body. A `status` of 4xx or 5xx in it is also the HTTP status, which is otherwise 201. */
 export type Respond = (idempotencyKey: string) => object;
 
 /** A service on a free port, which real activities can call. */
@@ -22,7 +22,7 @@ export async function startStandIn(respond: Respond = () => ({ status: 503 })): 
       .then((sent) => {
         standIn.requests.set(key, sent);
         const body: { status?: unknown } = standIn.respond(key);
-        const status = typeof body.status === 'number' ? body.status : 201;
+        const status = /^[45]\d\d$/.test(JSON.stringify(body.status)) ? Number(body.status) : 201;
         response.writeHead(status, { connection: 'close' }).end(JSON.stringify(body));
       });
   });
