@@ -2,10 +2,10 @@
  * The feed of changes. Its reader drives a poll of the provider's events, which only puts their charges into the feed.
  * The read of each charge then asks the provider, so the order and the content of events do not matter.
  */
+import { within } from '../../../util/within.js';
 import type { ChangePage } from '../payments.js';
 import { noteChanges, readChanges } from './change-rows.js';
 import type { Context } from './context.js';
-import { within } from '../../../util/within.js';
 import { pagesOf } from './pages.js';
 import { findByPaymentIds } from './payment-rows.js';
 import type { ProviderEvent } from './provider.js';

@@ -3,8 +3,8 @@
  * payments at the start, when a row that this process knows is gone, before a compensation reports that nothing was
  * charged, and on a schedule.
  */
-import { within } from '../../../util/within.js';
 import { keepDoing } from '../../../util/keep-doing.js';
+import { within } from '../../../util/within.js';
 import { providerUnavailable } from '../problems.js';
 import { createAdoption } from './adoption.js';
 import type { Context } from './context.js';
