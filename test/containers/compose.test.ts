@@ -321,7 +321,7 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
 
     await paste(await fromDeployment(/docker compose .* < isolate\.sql/));
 
-    assert.equal((await shop.get(`/webhook-endpoints/${String(endpoint.json['id'])}`)).status, 404);
+    assert.deepEqual(Object.values((await shop.get('/webhook-endpoints')).json), [[]]);
   });
 
   it('has no other command', () => {
