@@ -69,6 +69,25 @@ describe("the library's migrate, with its tables in the public schema,", () => {
     assert.deepEqual([await apply(), await apply()], [[4, 9001], []]);
   });
 
+  it('says how to renumber a fork’s file whose number a release has taken', async () => {
+    const folder = temporaryFolder('migrations');
+    const migrations = { folder: pathToFileURL(folder), table: 'forked' };
+    const add = (version: number, table: string) =>
+      writeFileSync(`${folder}/${version}.do.sql`, `create table ${table} ()`);
+    const apply = () =>
+      borrow(database.pool, (client) => applyMigrations(client, () => Promise.resolve(migrations)));
+    add(25, 'of_fork');
+    await apply();
+    add(25, 'of_release');
+    add(9000, 'of_fork');
+    const advice = 'update forked set version = 9000 where version = 25';
+
+    await assert.rejects(apply(), new RegExp(`Migration 25 .* differs .*${advice}$`));
+    await database.pool.query(advice);
+
+    assert.deepEqual(await apply(), [25]);
+  });
+
   it('commits between a fork’s files, also in an empty database', async () => {
     const folder = temporaryFolder('migrations');
     const migrations = { folder: pathToFileURL(folder), table: 'forked' };
