@@ -112,6 +112,7 @@ const SUITES = {
       'saga/hosts',
       'saga/idempotency/enter.model',
       'saga/library',
+      'saga/lost-results',
       'saga/neighbours',
       'saga/operator-handler',
       'saga/reconcile',

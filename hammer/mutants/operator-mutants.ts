@@ -187,6 +187,18 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     ],
   },
   {
+    name: 'a result that only Postgres has',
+    mistake: 'a workflow hears of every result of its own calls',
+    tests: { files: ['test/saga/lost-results.test.ts'] },
+    edits: [
+      {
+        file: 'src/saga/client/recovery/sync-running.ts',
+        find: 'if (mayLackResult && ',
+        replace: 'if (mayLackResult && isLaterRun && ',
+      },
+    ],
+  },
+  {
     name: 'an early signal counts as a resolve',
     mistake: 'a workflow accepts every signal in its history',
     tests: library('but no signal from before it was stuck'),

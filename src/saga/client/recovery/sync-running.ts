@@ -4,7 +4,7 @@ import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../co
 import type { SagaDefinition, StepRecord } from '../../common/index.js';
 import type { SagaRow } from '../../postgres/table.js';
 import type { SagaOptions } from '../options.js';
-import { isIdle } from '../temporal/runs.js';
+import { isIdle, isIdleOrBackingOff } from '../temporal/runs.js';
 import type { RunningRun } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
 import { NO_WORKFLOW_ERROR, workflowNoteOf } from './stuck-workflow.js';
@@ -38,7 +38,7 @@ export function createRunningSync<Input>(
       waits && searchAttributes[definition.searchAttributes?.status ?? ''] === saga.status;
     if (!isBusy && !isKnownToWait) await storeHistoryFacts(saga);
 
-    // Only a repair or a reset run can be behind what another run has settled.
+    // A repair or a reset run can be behind what another run has settled.
     const isLaterRun = workflowId !== saga.workflowId || run.runId !== run.firstRunId;
     const settled = steps.filter((step) => isSettled(step, field)).map(({ name }) => name);
     // After a reset or a restore of Temporal, a run can also be back in a wait that has ended.
@@ -46,12 +46,20 @@ export function createRunningSync<Input>(
       sweep !== undefined &&
       !steps.some((step) => isWaiting(step) || needsOperator(step)) &&
       steps.some(({ waitingSince }) => waitingSince);
-    if (isIdle(run) && ((isLaterRun && settled.length > 0) || hasWaited)) {
-      if (await releaseIfWaiting({ ...saga, workflowId }, settled, steps.some(isWaiting))) return;
-    }
+    const release = (): Promise<boolean> =>
+      releaseIfWaiting({ ...saga, workflowId }, settled, steps.some(isWaiting));
+    const mayBeBehind = isIdle(run) && ((isLaterRun && settled.length > 0) || hasWaited);
+    if (mayBeBehind && (await release())) return;
 
-    if (steps.every(({ interventions }) => interventions === undefined)) return;
+    const hasNothingToAwait = !waits && !steps.some(needsOperator);
     // A run that does nothing, although no call needs an operator, has missed a resolve.
-    await sendActions(saga, isIdle(run) && !waits && !steps.some(needsOperator));
+    if (steps.some(({ interventions }) => interventions !== undefined))
+      await sendActions(saga, isIdle(run) && hasNothingToAwait);
+
+    // A stuck call's result can reach Postgres, but not Temporal. No operator can then retry it, because it is settled.
+    // The row of a compensating saga stays `needs_attention` after that, and a forward-only saga's row does not.
+    const mayHaveBeenStuck = saga.status === 'needs_attention' || definition.isForwardOnly === true;
+    const mayLackResult = mayHaveBeenStuck && hasNothingToAwait && settled.length > 0;
+    if (mayLackResult && !mayBeBehind && isIdleOrBackingOff(run)) await release();
   };
 }

@@ -45,7 +45,10 @@ export type Found = {
       /** The attempt of the pending workflow task, or 0 if there is none. */
       readonly taskAttempt: number;
       /** One entry per pending activity. Only the activity of a stuck call has no deadline. */
-      readonly activities?: readonly { readonly hasDeadline: boolean }[];
+      readonly activities?: readonly {
+        readonly hasDeadline: boolean;
+        readonly isBackingOff?: boolean;
+      }[];
       readonly hasLostActivity?: boolean;
       /** Why the write of the saga's outcome keeps failing. */
       readonly writeError?: string | undefined;
@@ -63,6 +66,11 @@ export type LookUp = Found | { readonly kind: 'unknown' };
 /** Whether a run waits only for a timer or a signal. */
 export const isIdle = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
   taskAttempt === 0 && activities.length === 0;
+
+/** Whether a run is idle, or waits only for the next attempts of stuck calls. Those can be ten minutes away. */
+export const isIdleOrBackingOff = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
+  taskAttempt === 0 &&
+  activities.every(({ hasDeadline, isBackingOff }) => !hasDeadline && isBackingOff);
 
 /**
  * Starts a workflow unless Temporal remembers one with this ID.
@@ -169,9 +177,12 @@ function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
   const attributes = typedSearchAttributes.getAll().map(({ key, value }) => [key.name, value]);
   return {
     taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0,
-    activities: (raw.pendingActivities ?? []).map(({ expirationTime }) => ({
-      hasDeadline: Number(expirationTime?.seconds ?? 0) > 0,
-    })),
+    activities: (raw.pendingActivities ?? []).map(
+      ({ expirationTime, nextAttemptScheduleTime }) => ({
+        hasDeadline: Number(expirationTime?.seconds ?? 0) > 0,
+        isBackingOff: Number(nextAttemptScheduleTime?.seconds ?? 0) > 0,
+      }),
+    ),
     writeError:
       raw.pendingActivities?.find(({ activityType }) =>
         OUTCOME_WRITES.includes(activityType?.name ?? ''),

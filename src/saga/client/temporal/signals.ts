@@ -13,7 +13,7 @@ import {
 import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
 import { callEngine } from './calls.js';
-import { isIdle, lookUp } from './runs.js';
+import { isIdleOrBackingOff, lookUp } from './runs.js';
 import { terminate } from './stop.js';
 
 export type Signals = ReturnType<typeof createSignals>;
@@ -47,7 +47,7 @@ export function createSignals<Input>(
     },
 
     /**
-     * Makes a workflow read the row if it waits for an operator at a call that needs none, as it can after a reset.
+     * Makes a workflow read the row if it is stuck at a call that is settled, as it can be after a reset or a lost result.
      * It also wakes a workflow from a wait that the row no longer shows, which the wait checks cannot see.
      * No signal helps a run whose activity is lost, so that one is terminated.
      *
@@ -62,7 +62,7 @@ export function createSignals<Input>(
       const run = await lookUp(client, workflowId);
       if (run.kind !== 'running' || run.memo.resourceId !== id) return false;
       if (run.hasLostActivity) return terminate(client, workflowId, run.runId);
-      if (!isIdle(run)) return false;
+      if (!isIdleOrBackingOff(run)) return false;
       const handle = client.workflow.getHandle(workflowId, run.runId);
       const { steps } = await callEngine(client, () =>
         handle.query<SagaProgress>(definition.progressQuery),
