@@ -13,7 +13,7 @@ import { tryUntil } from './until.js';
 /** How long orders get to end without their clients. Backoffs and timeouts are only seconds. */
 const RECOVERY_MS = 180_000;
 
-/** The time for retrying all keys until they are final. Each key adds `REPLAY_KEY_MS`. */
+/** The time for retrying all keys of one kind until they are final. Each key adds `REPLAY_KEY_MS`. */
 const REPLAY_MS = 120_000;
 const REPLAY_KEY_MS = 120;
 
@@ -82,7 +82,7 @@ export async function recoverRefunds(
 
 export async function replayAll(clients: Clients): Promise<void> {
   const begun = clients.orders.filter((order) => order.begun);
-  const deadline = performance.now() + REPLAY_MS + begun.length * REPLAY_KEY_MS;
+  const deadline = replayDeadline(begun.length);
   /** @returns whether the other body got the final response. */
   const untilFinal = async (order: ClientOrder, first: boolean): Promise<boolean> => {
     let other = first;
@@ -104,7 +104,13 @@ export async function replayAll(clients: Clients): Promise<void> {
       await untilFinal(order, other);
     }
   });
-  await inParallel([...clients.refunds.keys.values()].flat(), (key) =>
-    clients.refunds.replay(key, Math.max(0, deadline - performance.now())),
+  // An order that never ends has used up its deadline, which must not make healthy refunds look unfinished.
+  const refundKeys = [...clients.refunds.keys.values()].flat();
+  const refundDeadline = replayDeadline(refundKeys.length);
+  await inParallel(refundKeys, (key) =>
+    clients.refunds.replay(key, Math.max(0, refundDeadline - performance.now())),
   );
 }
+
+const replayDeadline = (keys: number): number =>
+  performance.now() + REPLAY_MS + keys * REPLAY_KEY_MS;
