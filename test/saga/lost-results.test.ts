@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { mock } from 'node:test';
 import { activityInfo } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
@@ -13,10 +14,11 @@ import { actionsOn, QUIET, reject } from '../support/trip-rig.js';
 import { tripSaga } from '../support/trip-workflows.js';
 import { until } from '../support/until.js';
 
+const backOff = () => ApplicationFailure.create({ message: 'timed out', nextRetryDelay: '1 hour' });
+
 /** How Temporal may see an attempt end, while the attempt still runs. */
 const ENDS = {
-  'is an hour from its next attempt': () =>
-    ApplicationFailure.create({ message: 'timed out', nextRetryDelay: '1 hour' }),
+  'is an hour from its next attempt': backOff,
   'waits for an operator': () => ApplicationFailure.nonRetryable('a later attempt was rejected'),
 };
 
@@ -98,14 +100,18 @@ describe('a stuck call whose success reaches Postgres, but not Temporal', () => 
     }
   }
 
-  it('keeps its backoff while it has no result', async () => {
-    const saga = await startAndAbandon(sagas.trips, 'flight', Object.values(ENDS)[0]!());
+  it('keeps its backoff before it has a result, and once that result is old', async () => {
+    const saga = await startAndAbandon(sagas.trips, 'flight', backOff());
     const handle = client.workflow.getHandle(saga.workflowId);
     const { historyLength } = await handle.describe();
 
     await saga.reconcile();
+    held!.succeed();
+    await until(async () => (await saga.step()).compensationState === 'done');
+    const laterMs = Date.now() + 11 * 60_000;
+    const clock = mock.method(Date, 'now', () => laterMs);
+    await saga.reconcile().finally(() => clock.mock.restore());
 
     assert.equal((await handle.describe()).historyLength, historyLength);
-    held!.succeed();
   });
 });

@@ -6,6 +6,9 @@ export const HEARTBEAT_TIMEOUT_MS = 6_000;
 /** The first backoff is about as long as a service takes to restart. */
 export const FIRST_BACKOFF_MS = 500;
 
+/** The longest time between two attempts of a stuck call. */
+export const MAX_STUCK_BACKOFF_MS = 600_000;
+
 /** The time that an attempt has, before its call, to read the saga's row. */
 export const ROW_CHECK_MS = 1_000;
 

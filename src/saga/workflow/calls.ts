@@ -6,6 +6,7 @@ import {
   FIRST_BACKOFF_MS,
   HEARTBEAT_TIMEOUT_MS,
   limitsOfStep,
+  MAX_STUCK_BACKOFF_MS,
   maxBackoffMs,
   partsOf,
   REPORT_MARGIN_MS,
@@ -30,7 +31,7 @@ import { scheduleStep } from './start-over.js';
 import { storeWrites } from './store-writes.js';
 
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
-const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: 600_000 };
+const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: MAX_STUCK_BACKOFF_MS };
 
 export type SagaCalls = ReturnType<typeof sagaCalls>;
 

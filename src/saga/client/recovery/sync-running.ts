@@ -1,6 +1,13 @@
 /** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
 import { isDeepStrictEqual } from 'node:util';
-import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
+import {
+  END_FIELDS,
+  isSettled,
+  isWaiting,
+  MAX_STUCK_BACKOFF_MS,
+  persistentFieldOf,
+  WORKFLOW_NOTE,
+} from '../../common/index.js';
 import type { SagaDefinition, StepRecord } from '../../common/index.js';
 import type { SagaRow } from '../../postgres/table.js';
 import type { SagaOptions } from '../options.js';
@@ -20,6 +27,9 @@ export function createRunningSync<Input>(
   const field = persistentFieldOf(definition);
   const needsOperator = (step: StepRecord): boolean =>
     step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');
+  // After the longest backoff, the run has made an attempt by itself. If those fail, signals would only grow its history.
+  const hasJustEnded = (step: StepRecord): boolean =>
+    Date.now() - Date.parse(step[END_FIELDS[field]] ?? '') < MAX_STUCK_BACKOFF_MS;
 
   return async (saga, workflowId, run) => {
     const before = { ...NO_WORKFLOW_ERROR, ...saga.stepNotes?.[WORKFLOW_NOTE] };
@@ -60,6 +70,7 @@ export function createRunningSync<Input>(
     // The row of a compensating saga stays `needs_attention` after that, and a forward-only saga's row does not.
     const mayHaveBeenStuck = saga.status === 'needs_attention' || definition.isForwardOnly === true;
     const mayLackResult = mayHaveBeenStuck && hasNothingToAwait && settled.length > 0;
-    if (mayLackResult && !mayBeBehind && isIdleOrBackingOff(run)) await release();
+    const needsSignal = steps.some(hasJustEnded) ? isIdleOrBackingOff(run) : isIdle(run);
+    if (mayLackResult && needsSignal && !mayBeBehind) await release();
   };
 }

@@ -67,7 +67,7 @@ export type LookUp = Found | { readonly kind: 'unknown' };
 export const isIdle = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
   taskAttempt === 0 && activities.length === 0;
 
-/** Whether a run is idle, or waits only for the next attempts of stuck calls. Those can be ten minutes away. */
+/** Whether a run is idle, or waits only for the next attempts of activities without a deadline, such as stuck calls. */
 export const isIdleOrBackingOff = ({ taskAttempt, activities = [] }: RunningRun): boolean =>
   taskAttempt === 0 &&
   activities.every(({ hasDeadline, isBackingOff }) => !hasDeadline && isBackingOff);

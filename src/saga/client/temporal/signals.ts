@@ -13,7 +13,7 @@ import {
 import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
 import { callEngine } from './calls.js';
-import { isIdleOrBackingOff, lookUp } from './runs.js';
+import { isIdle, isIdleOrBackingOff, lookUp } from './runs.js';
 import { terminate } from './stop.js';
 
 export type Signals = ReturnType<typeof createSignals>;
@@ -62,7 +62,8 @@ export function createSignals<Input>(
       const run = await lookUp(client, workflowId);
       if (run.kind !== 'running' || run.memo.resourceId !== id) return false;
       if (run.hasLostActivity) return terminate(client, workflowId, run.runId);
-      if (!isIdleOrBackingOff(run)) return false;
+      // A backoff after the saga's end holds nobody up, and may be that of the user's own activity.
+      if (!(settled === undefined ? isIdle(run) : isIdleOrBackingOff(run))) return false;
       const handle = client.workflow.getHandle(workflowId, run.runId);
       const { steps } = await callEngine(client, () =>
         handle.query<SagaProgress>(definition.progressQuery),
