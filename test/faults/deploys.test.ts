@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import proto from '@temporalio/proto';
-import { Worker } from '@temporalio/worker';
 import { DeterminismViolationError } from '@temporalio/workflow';
 import { pollersOf } from '../../src/platform/temporal/pollers.js';
 import { ended } from '../support/money.js';
+import { replay } from '../support/replay.js';
 import { until } from '../support/until.js';
 import { changedBuild } from './changed-build.js';
 import { load } from './load.js';
@@ -126,14 +126,12 @@ describe('faults: a deploy in the middle of orders', () => {
 
   it('fails the replay of a stored history when a workflow is changed without a patch', async () => {
     const history: unknown = JSON.parse(await readFile(HISTORY, 'utf8'));
-    const replay = async (build: string): Promise<void> => {
-      const codePath = join(build, 'dist/workflow-bundle.js');
-      await Worker.runReplayHistory({ workflowBundle: { codePath } }, history, 'replayed');
-    };
+    const replayOn = (build: string): Promise<void> =>
+      replay({ codePath: join(build, 'dist/workflow-bundle.js') }, history);
 
-    await replay(patchedBuild);
+    await replayOn(patchedBuild);
     const unpatched = await changedBuild(rig, 'unpatched');
-    await assert.rejects(() => replay(unpatched), DeterminismViolationError);
+    await assert.rejects(() => replayOn(unpatched), DeterminismViolationError);
   }).timeout(240_000);
 
   /** Creates a worker whose build ID comes from its environment, as in a deployment. */
