@@ -16,13 +16,13 @@ import { COMMAND, RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
 /**
- * `npm run histories` records one history for each way that a workflow can end, for the version in package.json. Run it
- * once per release. Never record a history again: orders of that release may still be open when the next one is
+ * `npm run histories` runs each way that a workflow can end, and stores the histories that are new. Run it once per
+ * release. Never record a history again: orders of that release may still be open when the next one is
  * deployed. A change that is deployed between releases gets its own folder: `npm run histories -- after-0.1.0`.
  */
 const release = process.argv[2] ?? packageJson.version;
-const saveOrder = await createHistoryFolder(new URL(`./${release}/`, import.meta.url));
-const saveTour = await createHistoryFolder(new URL(`./${release}/`, TOUR_HISTORIES));
+const saveOrder = await createHistoryFolder(new URL('./', import.meta.url), release);
+const saveTour = await createHistoryFolder(TOUR_HISTORIES, release);
 let receiver: Recording['receiver'] = [];
 const webhooks: WebhookActivities = {
   sendWebhook: () => {
