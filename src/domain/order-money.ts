@@ -118,10 +118,10 @@ function matchRefunds(
   const others = (record?.view.providerRefunds ?? [])
     .filter((one) => !taken.has(one) && !refunds.some(({ key }) => key === one.refundKey))
     .map((one): ReportedRefund => {
-      if (!one.isCompensation) return one;
+      if (record === null || !one.isCompensation) return one;
       if (one.status === 'pending' && isRefundedSince(order, record))
         return { ...one, status: 'succeeded', pendingReason: null };
-      return withRejection(one, isCompensationRejected(order), record?.seenAt);
+      return withRejection(one, isCompensationRejected(order, one, record.view), record.seenAt);
     });
   return { matched, others };
 }

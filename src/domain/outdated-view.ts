@@ -3,7 +3,7 @@
  * failed since the read, or was paid despite its rejection. Only a read that began after the rejection tells which.
  * No clock can order the two, so each read notes in `seenAt` on which side of the rejection it began.
  */
-import { hasCompensationEnded, isEnded, isLive, paymentStepOf } from './money-facts.js';
+import { hasCompensationEnded, isEnded, isLive, paymentStepOf, totalOf } from './money-facts.js';
 import type { OrderFacts, OwnRefund, ViewRead, PaymentRecord } from './money-facts.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';
 
@@ -38,8 +38,21 @@ export function withRejection(
   return hasFailedSince ? { ...reported, status: 'failed', pendingReason: null } : reported;
 }
 
+/**
+ * Whether the compensation's rejection is about its own refund. The service also rejects it if another refund has failed,
+ * so the view must show all the other money as paid back.
+ */
+export function isCompensationRejected(
+  order: OrderFacts,
+  own: ReportedRefund,
+  { amountCharged, providerRefunds }: PaymentView,
+): boolean {
+  const paid = providerRefunds.filter((one) => one !== own && one.status === 'succeeded');
+  return needsOperator(order) && totalOf([own, ...paid]) >= amountCharged;
+}
+
 /** An outage also makes a compensation stuck, but says nothing about the money. Only the step's error tells them apart. */
-export const isCompensationRejected = (order: OrderFacts): boolean =>
+const needsOperator = (order: OrderFacts): boolean =>
   isStuck(order) &&
   paymentStepOf(order)?.compensationLastError?.includes('refund-needs-operator') === true;
 

@@ -33,6 +33,7 @@ import { eagerClientOn } from './eager-start.js';
 import { withGuardedRefund } from './guarded-refund.js';
 import { workerOptions } from './options.js';
 import { withPartialCaptures } from './partial-captures.js';
+import { withReadAfterRejection } from './rejected-compensation.js';
 import { startStepMetrics } from './step-metrics.js';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
@@ -145,7 +146,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       refunds,
       activities: {
         ...withGuardedRefund(
-          withPartialCaptures(activities, payments.mirror.store),
+          withPartialCaptures(withReadAfterRejection(activities, payments), payments.mirror.store),
           payments.guard,
         ),
         ...webhooks.activities,

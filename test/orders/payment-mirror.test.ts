@@ -347,6 +347,24 @@ describe('the payment mirror of an order of ¥1,000', () => {
         assert.equal((await read(id)).amountRefunded, 1_000);
       });
     }
+
+    for (const [other, expected] of [
+      ['pending', [700, false]],
+      ['failed', [700, false]],
+      ['succeeded', [300, true]],
+    ] as const) {
+      it(`${expected[1] ? 'fails' : 'keeps'} its paid refund beside one that is ${other}`, async () => {
+        const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+        await show(id, [reported(300, { status: other }), reported(700, { isCompensation: true })]);
+
+        const { steps } = cancelled(stuck('422 refund-needs-operator'));
+        await update('orders', 'steps = $1', JSON.stringify(steps));
+
+        const { amountRefunded, refunds } = await read(id);
+        const own = refunds.find(({ amount }) => amount === 700);
+        assert.deepEqual([amountRefunded, own?.status === 'failed'], expected);
+      });
+    }
   });
 
   it('never frees an amount that a resolve without terms has settled', async () => {

@@ -1,0 +1,33 @@
+import { ApplicationFailure } from '@temporalio/activity';
+import type { Activities } from '../activities/index.js';
+import { FAILURES } from '../domain/failures.js';
+import type { BoundMirror } from '../orders/mirror/bind-mirror.js';
+import { within } from '../util/within.js';
+
+/** The share of an attempt's time that the read may take. The rejection must still be reported in time. */
+const READ_SHARE = 0.25;
+
+/**
+ * Reads the payment before a compensation's rejection is stored. The rejection does not say which of the payment's refunds
+ * has failed, and `order.needs_attention` reports the amounts as they are stored at that moment.
+ */
+export function withReadAfterRejection(
+  activities: Activities,
+  { mirror, updates }: BoundMirror,
+): Activities {
+  async function read(orderId: string): Promise<void> {
+    const stored = await mirror.store.read(orderId);
+    if (stored !== undefined) await updates.tryRead(stored.order);
+  }
+  return {
+    ...activities,
+    refundPayment: (ref, attempt) =>
+      activities.refundPayment(ref, attempt).catch(async (error: unknown) => {
+        if (error instanceof ApplicationFailure && error.type === FAILURES.undoRefused) {
+          // Without the read, outdated-view.ts works from the last view.
+          await within((attempt.timeoutMs ?? 0) * READ_SHARE, read(ref.orderId)).catch(() => {});
+        }
+        throw error;
+      }),
+  };
+}
