@@ -170,6 +170,8 @@ const SUITES = {
       'cli/handbook',
       'e2e/cluster/container-scripts',
       'e2e/crowd',
+      'e2e/partial-limits',
+      'pacing/whole-grid',
       'client/behind-proxy',
       'e2e/managed-servers',
       'console/console',

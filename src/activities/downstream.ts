@@ -4,6 +4,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureIn } from '../domain/partial-capture.js';
+import { subjectsOf } from '../pacing/limit-scope.js';
 import { callAtPace } from '../pacing/paced-call.js';
 import type { PacedService } from '../pacing/paced-call.js';
 import type { PacedCall } from '../pacing/streaks.js';
@@ -204,8 +205,8 @@ function post(
       return response;
     });
   if (!('limit' in service)) return send();
-  const customer = body['userId'];
-  return callAtPace(service, attempt, { key, customer, isCompensation, label, send });
+  const subjects = subjectsOf(tenant, body);
+  return callAtPace(service, attempt, { key, subjects, isCompensation, label, send });
 }
 
 const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>

@@ -9,7 +9,7 @@
  *    turn and which goes first. `rate-limiter.ts` gives out the turns, by what the service has recently served.
  * 4. `callInTurn`, below, sends the call again, with a turn for each further 429.
  * 5. After a deadline without a result, the step is back at 1. The `Overflow` says for how long the service has returned
- *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long.
+ *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long. So that last call needs no turn.
  *
  * A call that cannot queue, such as a compensation, stays in the main queue. It gets the next turn, and Temporal retries it.
  */
@@ -20,6 +20,7 @@ import { FAILURES } from '../domain/failures.js';
 import type { Service } from '../platform/config.js';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
+import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
 import type { Overflow, StepAttempt } from '../saga/model/index.js';
 import type { PacedCall } from './streaks.js';
 import type { Throttle } from './throttle.js';
@@ -38,6 +39,9 @@ const WAITING_SHARE = 0.5;
  * and a payment with several attempts is read before its commit, which spends the allowance. But retries add no history.
  */
 const MAX_UNCOUNTED_429S = 6;
+
+/** A call needs no turn after this many deadlines of only 429s. That is before `STALLED_DEADLINES` in `start-over.ts`. */
+const OUT_OF_TURN_DEADLINES = 2.3;
 
 export interface Limit {
   readonly throttle: Throttle;
@@ -66,17 +70,31 @@ export async function callAtPace(
   const waitMs = timeoutMs * WAITING_SHARE;
   if (taskQueue === limit.overflowQueue || call.isCompensation)
     return callInTurn(limit, attempt, call, waitMs);
-  const { key } = call;
-  const hasTurn = await limit.throttle.takeTurn(
+  const { throttle } = limit;
+  const hasTurn = await throttle.takeTurn(
     canOverflow || isLocal
-      ? { key, signal, place: 'canQueue', patienceMs: Math.min(PATIENCE_MS, waitMs) }
-      : { key, signal, place: 'cannotQueue', patienceMs: waitMs },
+      ? { ...call, signal, place: 'canQueue', patienceMs: Math.min(PATIENCE_MS, waitMs) }
+      : { ...call, signal, place: 'cannotQueue', patienceMs: waitMs },
   );
-  const response = hasTurn ? await sendAndReport(limit.throttle, call) : undefined;
+  const maySend = hasTurn || isOutOfTime(throttle, call.key, attempt);
+  const response = maySend ? await sendAndReport(throttle, call) : undefined;
   if (response !== undefined && response.status !== 429) return response;
   const message = messageOf(call, response);
   if (!canOverflow) throw retried(attempt, message, response?.retryAfterMs);
-  throw overflowed(limit, key, message, response && delayAfter(response));
+  throw overflowed(limit, call.key, message, response && delayAfter(response));
+}
+
+/**
+ * Whether a call goes out without a turn, because its order could otherwise be cancelled for the 429s of other orders.
+ * A payment keeps its pace, as nothing is charged yet.
+ */
+function isOutOfTime(throttle: Throttle, key: string, { canOverflow }: StepAttempt): boolean {
+  const { isLocal, scheduleToCloseTimeoutMs } = activityInfo();
+  if (throttle.pacesFirstCall || isLocal) return false;
+  // An order from before level 5 ends at its first deadline.
+  if (!canOverflow) return throttle.countOf(key) === 0;
+  const leastDeadlineMs = scheduleToCloseTimeoutMs - ATTEMPT_OVERHEAD_MS;
+  return throttle.stalledMs(key) >= leastDeadlineMs * OUT_OF_TURN_DEADLINES;
 }
 
 /**
@@ -95,7 +113,7 @@ async function callInTurn(
   let response: ServiceResponse | undefined;
   const takeTurn = (): Promise<boolean> =>
     throttle.takeTurn({
-      key: call.key,
+      ...call,
       signal,
       place: response === undefined && !call.isCompensation ? 'queued' : 'cannotQueue',
       patienceMs: endMs - performance.now(),

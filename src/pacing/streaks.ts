@@ -1,4 +1,5 @@
 /** Counts a service's 429s in a row, to tell a call that will be served later from one that never will. */
+import type { Subjects } from './limit-scope.js';
 import type { CallResult } from './rate-limiter.js';
 
 /** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
@@ -20,8 +21,7 @@ interface Streak {
 
 export interface PacedCall {
   readonly key: string;
-  /** The user ID, if the service gets one. It must reach no log, metric or history. */
-  readonly customer?: unknown;
+  readonly subjects?: Subjects;
   /**
    * True for a compensation, and for a return of stock. A service may serve these calls, and still return only 429 to
    * its steps.

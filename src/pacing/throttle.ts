@@ -2,7 +2,10 @@
  * Decides which of one worker's calls to one service wait for a turn, and in which order. A call that keeps getting 429
  * moves to a second rate limiter, because the limit may be about its customer or its endpoint alone. Such calls then
  * neither slow down the others nor take their turns.
+ *
+ * A first call needs a turn only while first calls yield, and only if the limit may be about it (`limit-scope.ts`).
  */
+import { createLimitScope } from './limit-scope.js';
 import { createRateLimiter } from './rate-limiter.js';
 import type { RateLimiter } from './rate-limiter.js';
 import { createStreaks } from './streaks.js';
@@ -13,7 +16,7 @@ const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };
 
 /**
  * The settings for a service whose every call needs a turn, and for one whose retries alone do.
- * `test/pacing/limits.test.ts` and `npm run bench -- --limit` show what a change does.
+ * The tests in `test/pacing` and `npm run bench -- --limit` show what a change does.
  *
  * - More `turnsPerServed` cause more 429s at a limit. Fewer do not keep up if a share of all calls gets 429.
  * - A call moves to the second limiter after `isolatedAfter` 429s in a row. That must be soon if new calls wait behind it.
@@ -23,14 +26,14 @@ const TUNING = {
   retries: { turnsPerServed: 1.1, isolatedAfter: 5 },
 };
 
-/** For this long after a compensation's 429, first calls need a turn too. They would take the allowance from its retry. */
+/** For this long after a compensation's 429, first calls yield to it. They would take the allowance from its retry. */
 const YIELD_MS = 2_000;
 
 /**
- * A limit is shared once the first calls of this many customers have had a 429, and no call was served for `afterMs`. First
- * calls then need a turn for `yieldMs`, or they alone could keep a service over a limit that also counts rejected calls.
+ * Once this many first calls have had a 429, and no call was served for `afterMs`, first calls yield for `yieldMs`. They
+ * alone could keep a service over a limit that also counts rejected calls.
  */
-const SHARED_LIMIT = { customers: 5, afterMs: 2_000, yieldMs: 20_000 };
+const UNSERVED = { calls: 5, afterMs: 2_000, yieldMs: 20_000 };
 
 export interface PacingOptions {
   /**
@@ -40,8 +43,7 @@ export interface PacingOptions {
   readonly pacesFirstCall?: boolean;
 }
 
-export interface Turn {
-  readonly key: string;
+export interface Turn extends Pick<PacedCall, 'key' | 'subjects'> {
   /** Whether the call could wait in the overflow queue instead, or has just come from there. */
   readonly place: keyof typeof PRIORITIES;
   readonly signal: AbortSignal;
@@ -49,6 +51,7 @@ export interface Turn {
 }
 
 export interface Throttle extends Streaks {
+  readonly pacesFirstCall: boolean;
   /** Waits until a task may leave the overflow queue. That is also its call's turn in the main limiter. */
   readonly takePollTurn: (signal: AbortSignal) => Promise<unknown>;
   /** Waits until a call may be sent. @returns false if the turn does not come in time. @throws the signal's reason. */
@@ -60,7 +63,8 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
   const main = createRateLimiter(turnsPerServed);
   const isolated = createRateLimiter(turnsPerServed);
   const streaks = createStreaks();
-  let unserved: { readonly customers: Set<unknown>; readonly sinceMs: number } | undefined;
+  const scope = createLimitScope();
+  let unserved: { count: number; readonly sinceMs: number } | undefined;
   let yieldsUntilMs = -Infinity;
   const isYielding = (): boolean => performance.now() < yieldsUntilMs;
   const limiterOf = (key: string): RateLimiter =>
@@ -68,32 +72,33 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
 
   return {
     ...streaks,
+    pacesFirstCall,
     takePollTurn: (signal) => main.takeTurn(PRIORITIES.queued, signal),
-    async takeTurn({ key, place, signal, patienceMs }) {
+    async takeTurn({ key, subjects = [], place, signal, patienceMs }) {
       const rejections = streaks.countOf(key);
       if (limiterOf(key) === isolated) return isolated.takeTurn(-rejections, signal, patienceMs);
       if (place === 'queued') return true;
       if (rejections > 0) return main.takeTurn(PRIORITIES.cannotQueue, signal, patienceMs);
-      const needsTurn = pacesFirstCall || isYielding();
+      const needsTurn = pacesFirstCall || (isYielding() && !scope.excludes(subjects));
       return !needsTurn || main.takeTurn(PRIORITIES[place], signal, patienceMs);
     },
     record(call, result) {
       const limiter = limiterOf(call.key);
       if (result === 'served') unserved = undefined;
-      else if (!call.isCompensation) countCustomer(call);
+      else if (!call.isCompensation) recordFirst429(call);
       else if (limiter === main) yieldFor(YIELD_MS);
       limiter.record(result);
       streaks.record(call, result);
     },
   };
 
-  function countCustomer({ customer, key }: PacedCall): void {
+  function recordFirst429({ key, subjects = [] }: PacedCall): void {
     if (streaks.countOf(key) > 0) return;
-    unserved ??= { customers: new Set(), sinceMs: performance.now() };
-    const { customers, sinceMs } = unserved;
-    if (customers.size < SHARED_LIMIT.customers) customers.add(customer ?? key);
-    const hasLasted = isYielding() || performance.now() - sinceMs >= SHARED_LIMIT.afterMs;
-    if (hasLasted && customers.size === SHARED_LIMIT.customers) yieldFor(SHARED_LIMIT.yieldMs);
+    scope.add(subjects);
+    unserved ??= { count: 0, sinceMs: performance.now() };
+    unserved.count += 1;
+    const hasLasted = isYielding() || performance.now() - unserved.sinceMs >= UNSERVED.afterMs;
+    if (hasLasted && unserved.count >= UNSERVED.calls) yieldFor(UNSERVED.yieldMs);
   }
 
   function yieldFor(ms: number): void {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { createRandom } from '../../hammer/random.js';
 import { tokenBucket } from '../../hammer/token-bucket.js';
+import { countingRejections, fixedWindow } from './limit-shapes.js';
 import { arrivals, simulate, sleep } from './simulation.js';
-import type { EndedStep } from './simulation.js';
+import type { EndedStep, Step } from './simulation.js';
 
 // All times are on a fake clock, so each figure is the same in every run.
 const atMost = (value: number, bound: number) => assert.ok(value <= bound, `${value} > ${bound}`);
@@ -13,24 +14,6 @@ const slowestHealthyMs = (steps: readonly EndedStep[]) =>
 
 /** What the simulation's network takes for a step that never waits. */
 const AT_ONCE_MS = 80;
-
-function fixedWindow(calls: number, windowMs: number) {
-  const counts: number[] = [];
-  return () => {
-    const window = Math.floor(performance.now() / windowMs);
-    counts[window] = (counts[window] ?? 0) + 1;
-    return counts[window] <= calls;
-  };
-}
-
-/** A sliding window of one second, which a rejected call uses up like a served one. */
-function countingRejections(calls: number) {
-  let recent: number[] = [];
-  return () => {
-    recent = [...recent.filter((atMs) => atMs > performance.now() - 1_000), performance.now()];
-    return recent.length <= calls;
-  };
-}
 
 function concurrency(slots: number, callMs: number) {
   let running = 0;
@@ -82,7 +65,7 @@ for (const isPayment of [true, false]) {
         const { steps } = await simulate({
           isPayment,
           deadlineMs,
-          service: () => countingRejections(limit),
+          service: () => countingRejections(limit, 1_000),
           steps: arrivals('order', perSecond * seconds, perSecond),
         });
 
@@ -166,28 +149,24 @@ for (const isPayment of [true, false]) {
   });
 }
 
-describe('a check with a limit per customer', () => {
-  const limits = { 'no call': () => () => false, 'one call a second': () => tokenBucket(1) };
-  for (const [what, createLimit] of Object.entries(limits)) {
-    it(`delays no other customer while it allows one of them ${what}`, async () => {
-      const { steps } = await simulate({
-        workers: 2,
-        service() {
-          const mayCall = createLimit();
-          return (key) => isHealthy(key) || mayCall();
-        },
-        steps: [
-          ...arrivals('limited', 80, 4).map((one) => ({ ...one, customer: 'ada' })),
-          ...arrivals('healthy', 40, 1, 20_000),
-        ],
-      });
-
-      atMost(slowestHealthyMs(steps), AT_ONCE_MS);
+describe('a limit on one tenant', () => {
+  it('delays no other tenant while it also limits compensations', async () => {
+    const ofBigTenant = (steps: readonly Step[], isCompensation: boolean) =>
+      steps.map((one) => ({ ...one, tenant: 'big', isCompensation }));
+    const { steps } = await simulate({
+      service: () => (key) => isHealthy(key) || performance.now() > 60_000,
+      steps: [
+        ...ofBigTenant(arrivals('limited', 20, 4), false),
+        ...ofBigTenant(arrivals('compensation', 50, 1, 5_000), true),
+        ...arrivals('healthy', 20, 0.3),
+      ],
     });
-  }
+
+    atMost(slowestHealthyMs(steps), AT_ONCE_MS);
+  });
 });
 
-describe('a service that gets no user ID', () => {
+describe('a limit on something that the worker cannot see', () => {
   it('delays no other order for a burst of 40 that always get 429', async () => {
     const { steps } = await simulate({
       service: () => isHealthy,

@@ -2,17 +2,20 @@
 import { setMaxListeners } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
 import { install } from '@sinonjs/fake-timers';
+import type { Clock } from '@sinonjs/fake-timers';
 import { asyncLocalStorage } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { createRandom } from '../../hammer/random.js';
 import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
 import { callAtPace } from '../../src/pacing/paced-call.js';
+import { subjectsOf } from '../../src/pacing/limit-scope.js';
+import type { Body } from '../../src/platform/downstream/response.js';
 import type { Overflow } from '../../src/saga/model/index.js';
 
 const POLLS = 3;
-const STEP_TIMEOUT_MS = 10_000;
+export const STEP_TIMEOUT_MS = 10_000;
 const RETRY_AFTER_MS = 1_000;
-const STALLED_DEADLINES = 2.4;
+const STALLED_DEADLINES = { least: 2.4, most: 2.7 };
 
 /** Resolves to false for a 429. */
 export type Serve = (key: string) => boolean | Promise<boolean>;
@@ -30,13 +33,16 @@ export interface Scenario {
 export interface Step {
   readonly key: string;
   readonly atMs: number;
-  readonly customer?: string;
+  readonly tenant?: string;
+  readonly body?: Body;
   readonly isCompensation?: boolean;
 }
 
 export interface EndedStep extends Step {
   readonly isDone: boolean;
   readonly elapsedMs: number;
+  /** When the service last got the step's call, if ever. */
+  readonly lastSentMs: number | undefined;
 }
 
 export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -48,14 +54,26 @@ export const arrivals = (name: string, count: number, perSecond: number, fromMs 
   }));
 
 export async function simulate(scenario: Scenario) {
-  const clock = install({ toFake: ['setTimeout', 'clearTimeout', 'performance'], loopLimit: 1e6 });
+  const clock = install({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   syncBuiltinESMExports();
+  // Each 429 is a failure, whose stack would take most of the time.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   try {
-    const [result] = await Promise.all([run(scenario), clock.runAllAsync()]);
+    const [result] = await Promise.all([run(scenario), runTimers(clock)]);
     return result;
   } finally {
+    Error.stackTraceLimit = stackTraceLimit;
     clock.uninstall();
     syncBuiltinESMExports();
+  }
+}
+
+/** Does what `runAllAsync` does, without its real millisecond for each timer. */
+async function runTimers(clock: Clock) {
+  while (clock.countTimers() > 0) {
+    clock.next();
+    await new Promise(setImmediate);
   }
 }
 
@@ -76,7 +94,8 @@ async function run(scenario: Scenario) {
   type Worker = (typeof workers)[number];
   const queue = createTaskQueue<Worker>();
   const retried = new Set<string>();
-  const customers = new Map(scenario.steps.map(({ key, customer }) => [key, customer]));
+  const stepsByKey = new Map(scenario.steps.map((step) => [step.key, step]));
+  const lastSentMs = new Map<string, number>();
   let rejections = 0;
 
   for (let n = 0; n < POLLS; n += 1) for (const worker of workers) void poll(worker);
@@ -87,6 +106,7 @@ async function run(scenario: Scenario) {
         ...step,
         isDone: await (step.isCompensation ? compensate : runStep)(step),
         elapsedMs: performance.now() - step.atMs,
+        lastSentMs: lastSentMs.get(step.key),
       };
     }),
   );
@@ -102,11 +122,12 @@ async function run(scenario: Scenario) {
   async function runStep({ key, atMs }: Step) {
     let failure = await runInMainQueue(key);
     while (failure !== undefined) {
-      const { taskQueue, delayMs, stalledMs } = failure.details![0] as Overflow;
-      if (Math.min(stalledMs, performance.now() - atMs) >= STALLED_DEADLINES * deadlineMs)
-        return false;
+      const { taskQueue, delayMs, ...reported } = failure.details![0] as Overflow;
+      const stalledMs = Math.min(reported.stalledMs, performance.now() - atMs);
+      if (stalledMs >= STALLED_DEADLINES.least * deadlineMs) return false;
       await sleep(delayMs);
-      failure = await runInQueue(taskQueue, key);
+      const leftMs = STALLED_DEADLINES.most * deadlineMs - stalledMs - delayMs;
+      failure = await runInQueue(taskQueue, key, Math.min(deadlineMs, leftMs));
     }
     return true;
   }
@@ -121,8 +142,8 @@ async function run(scenario: Scenario) {
     return attempt(workers[random.between(0, workers.length - 1)]!, 'orders', key);
   }
 
-  async function runInQueue(taskQueue: string, key: string) {
-    const endMs = performance.now() + deadlineMs;
+  async function runInQueue(taskQueue: string, key: string, timeoutMs: number) {
+    const endMs = performance.now() + timeoutMs;
     while (performance.now() < endMs) {
       const worker = await queue.schedule(endMs - performance.now());
       if (worker === undefined) break;
@@ -138,6 +159,8 @@ async function run(scenario: Scenario) {
   async function attempt(worker: Worker, taskQueue: string, key: string, isCompensation = false) {
     await hop();
     const canOverflow = taskQueue === 'orders' && !isCompensation;
+    const { tenant = 'shop', body = {} } = stepsByKey.get(key)!;
+    const info = { taskQueue, attempt: 1, scheduleToCloseTimeoutMs: deadlineMs };
     const context = {
       signal,
       canOverflow,
@@ -146,15 +169,16 @@ async function run(scenario: Scenario) {
     };
     const send = async () => {
       await hop();
+      lastSentMs.set(key, performance.now());
       const isServed = await serve(key);
       if (!isServed) rejections += 1;
       return { status: isServed ? 201 : 429, retryAfterMs: RETRY_AFTER_MS } as never;
     };
     try {
-      await asyncLocalStorage.run({ info: { taskQueue, attempt: 1 } } as never, () =>
+      await asyncLocalStorage.run({ info } as never, () =>
         callAtPace(worker, context, {
           key,
-          customer: customers.get(key),
+          subjects: subjectsOf(tenant, body),
           label: key,
           isCompensation,
           send,

@@ -1,0 +1,11 @@
+import { createRandom } from '../../hammer/random.js';
+import { SEED } from '../support/seed.js';
+import { CELLS, itHolds } from './grid.js';
+
+const CELLS_PER_SCOPE = 2;
+
+describe('a sample of the grid of rate limits', () => {
+  const shuffled = createRandom(String(SEED), 'sample').shuffled(CELLS);
+  for (const scope of new Set(CELLS.map((cell) => cell.scope)))
+    itHolds(shuffled.filter((cell) => cell.scope === scope).slice(0, CELLS_PER_SCOPE));
+});
