@@ -66,6 +66,7 @@ describe('order-saga stock, with counts and files,', () => {
       ['name|sku|available', '"Best Dad mug|A|5', 'Pipe 12"|C|7'],
       3,
     ],
+    ['a negative count', ['sku|available|name', 'A|5|"Best Dad mug', 'C|-7|Pipe 12"'], 3],
     ['a real cell', ['sku|name|available', 'A|"Mug| large', 'blue"|5'], undefined],
     ['a real first cell', ['name|sku|available', '"Mug| large', 'blue"|A|5'], undefined],
   ] as const) {
@@ -124,6 +125,129 @@ describe('order-saga stock, with counts and files,', () => {
     assert.doesNotMatch((await load(`${header}SET-6,Plates,6,40,\nMUG,Mug,3,41,`)).err, /line/);
     assert.match((await load(`${header}SET-6,Plates, 6,40\nCUP,Cup,3`)).err, /line 2 .*meant 40/);
     assert.doesNotMatch((await load(`${header}SET-6, Plates, 6, 40\nCUP, Cup, 3`)).err, /line/);
+  });
+
+  for (const count of ['-2', '40.000']) {
+    it(`warns if a comma in a name may have moved the count ${count}`, async () => {
+      const file = `sku,name,qty,note\nSET-6,Plates, 6,${count},\nMUG,Mug,0.000,`;
+
+      const { err } = await load(file, '--available-column', 'qty');
+
+      assert.ok(err.includes(`If you meant ${count}, quote that cell`), err);
+    });
+  }
+
+  for (const count of ['-2', '-2.000', '-0.25', '-1 200,00', '−2', "'-2"]) {
+    it(`imports the count ${count} of an export as 0, with a warning`, async () => {
+      await put([{ sku: 'SPOON', available: 9 }]);
+      const file = `sku;name;qty\nMUG;Mug;4\nSPOON;Bar spoon;${count}`;
+
+      const { exitCode, err } = await load(file, '--available-column', 'qty');
+
+      assert.equal(
+        err,
+        `warning: line 3 ("SPOON"): available is "${count}", and is imported as 0.\n`,
+      );
+      assert.deepEqual([exitCode, await available()], [0, { MUG: 4, SPOON: 0 }]);
+    });
+  }
+
+  for (const [count, ...flags] of [
+    ['-2', '--sku-column', 'sku'],
+    ['-', '--available-column', 'available'],
+    ['--2', '--available-column', 'available'],
+    ['-2 boxes', '--available-column', 'available'],
+  ] as const) {
+    it(`rejects the count ${count} with ${flags[0]}`, async () => {
+      const { exitCode, err } = await load(`sku,available\nMUG,4\nSPOON,${count}`, ...flags);
+
+      assert.match(err, /line 3 .*whole number/);
+      assert.deepEqual([exitCode, await available()], [2, {}]);
+    });
+  }
+
+  it('does not let many negative counts hide another warning', async () => {
+    const rows = Array.from({ length: 25 }, (_, index) => `A${index},-1\n`).join('');
+    const file = `sku,qty\n${rows}a0,1`;
+
+    const dry = await load(file, '--available-column', 'qty', '--dry-run');
+    const real = await load(file, '--available-column', 'qty');
+
+    assert.equal(dry.err.match(/imported as 0/g)?.length, 25);
+    assert.match(real.err, /and 5 more\.\n.*line 27 .*a second SKU/);
+  });
+
+  const loadColumn = (cells: readonly string[]) =>
+    load(
+      `sku;qty\n${cells.map((cell, index) => `A${index};${cell}\n`).join('')}`,
+      ...['--available-column', 'qty'],
+    );
+
+  for (const [cells, counts] of [
+    [
+      ['2.000', '15.000', '0.000'],
+      [2, 15, 0],
+    ],
+    [
+      ['1234,000', '2,000'],
+      [1_234, 2],
+    ],
+    [
+      ['2.000', '-1234.000'],
+      [2, 0],
+    ],
+    [
+      ['2.000', '3.00'],
+      [2, 3],
+    ],
+    [
+      ['2.000', '1,050', '1,234.000'],
+      [2, 1_050, 1_234],
+    ],
+    [
+      ['2.000', '1.234.567'],
+      [2_000, 1_234_567],
+    ],
+  ] as const) {
+    it(`reads the column ${cells.join(' | ')}`, async () => {
+      const { exitCode, err } = await loadColumn(cells);
+
+      assert.equal(exitCode, 0, err);
+      assert.deepEqual(Object.values(await available()), counts);
+    });
+  }
+
+  for (const others of [
+    ['15.000', '0', '1234'],
+    ['-3.000'],
+    ['003.000'],
+    ['0,000'],
+    ['0.000', '1.234.567'],
+    ['0.000', '0,000'],
+    ['1.234.567', '1,234,567'],
+  ]) {
+    it(`rejects 2.000 beside ${others.join(' | ')}`, async () => {
+      const { exitCode, err } = await loadColumn(['2.000', ...others]);
+
+      assert.match(err, /line 2 .*ambiguous/);
+      assert.deepEqual([exitCode, await available()], [2, {}]);
+    });
+  }
+
+  it('names only the fraction in a column with decimals', async () => {
+    const { exitCode, err } = await loadColumn(['2.000', '1.250', '0.000']);
+
+    assert.deepEqual([exitCode, err.match(/line \d+/g)], [2, ['line 3']]);
+    assert.match(err, /whole number from 0 to \d+, not "1.250"/);
+  });
+
+  it('learns a separator from a skipped row, but not from another column', async () => {
+    const loadQty = (file: string) => load(file, '--available-column', 'qty');
+
+    const beside = await loadQty('sku,qty,weight\nA,2.000,0.000');
+    await loadQty('sku,qty\nB,2.000\n,0.000');
+
+    assert.deepEqual([beside.exitCode, await available()], [2, { B: 2 }]);
   });
 
   it('names a broken row that looks like one without a count', async () => {
@@ -262,6 +386,34 @@ describe('order-saga stock, with counts and files,', () => {
 
     assert.match(unclear.err, /line 2 .*--encoding/);
     assert.deepEqual(await available(), { ペン: 1, '5€': 1, чай: 1 });
+  });
+
+  for (const [encoding, bytes, sku, garbled] of [
+    ['windows-1250', 'TRI\xc8KO-M;Tri\xe8ko \xe8ern\xe9', 'TRIČKO-M', 'TRIÈKO-M'],
+    ['windows-1251', '\xca\xd0-100;\xca\xf0\xf3\xe6\xea\xe0', 'КР-100', 'ÊÐ-100'],
+  ] as const) {
+    it(`warns of the new SKU that a wrong guess makes of ${encoding}`, async () => {
+      await put([{ sku, available: 5 }]);
+      const file = Buffer.from(`sku;name;available\nMUG;Mug;1\n${bytes};0`, 'latin1');
+
+      const named = await load(file, '--encoding', encoding, '--dry-run');
+      const guessed = await load(file);
+
+      assert.deepEqual([named.err, named.out.includes(`${sku}: 5 → 0`)], ['', true]);
+      assert.deepEqual([guessed.exitCode, guessed.err.match(/line \d+/g)], [0, ['line 3']]);
+      assert.match(guessed.err, new RegExp(`warning: line 3 \\("${garbled}"\\).*--encoding`));
+    });
+  }
+
+  it('imports a French file, and warns of each SKU with an accent while it is new', async () => {
+    const rows = Array.from({ length: 25 }, (_, index) => `CAFÉ-${index};3\n`).join('');
+    const file = Buffer.from(`sku;available\n${rows}`, 'latin1');
+
+    const [first, second] = [await load(file), await load(file)];
+
+    assert.equal(first.err.match(/warning: line \d+ \("CAFÉ-/g)?.length, 25);
+    assert.doesNotMatch(second.err, /warning/);
+    assert.equal((await available())['CAFÉ-24'], 3);
   });
 
   for (const [rows, says] of [

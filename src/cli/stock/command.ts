@@ -51,7 +51,7 @@ Examples:
     .option('--available-column <name>', 'the column of the counts; default: available')
     .addHelpText(
       'after',
-      '\nWith either column option, rows without a SKU are skipped and counted.',
+      '\nWith either column option, rows without a SKU are skipped and counted.\nWith --available-column, a negative count is imported as 0.',
     )
     .action((file: string, options: ImportOptions) =>
       run(options, async (context) => (await load()).importStock(context, file, options)),

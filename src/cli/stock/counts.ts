@@ -2,22 +2,31 @@
 import { STOCK_LIMITS } from '../../domain/limits.js';
 import type { Count } from '../../services/inventory/stock-import.js';
 import { reasonOf } from '../../util/reason-of.js';
-import { skuIn, unitsIn } from './cells.js';
-import { findingLines } from './findings.js';
+import { skuIn } from './cells.js';
+import { findingLines, shown } from './findings.js';
 import type { Finding } from './findings.js';
 import { createShiftedCountFinder } from './shifted-counts.js';
 import { createSplitCountFinder } from './split-counts.js';
 import { columnName } from './spreadsheet.js';
 import type { Header, Row, RowReader } from './spreadsheet.js';
 import { swallowedRows } from './swallowed-rows.js';
+import { isNegative, noteSeparators, unitsIn } from './units.js';
+import type { Separators } from './units.js';
 
 export interface CountRow extends Count {
   readonly line: number;
 }
 
+/** A row whose count is still text, because a later cell of its column may decide how to read it. */
+interface UnreadRow extends Omit<CountRow, 'available'> {
+  readonly count: string;
+}
+
 export interface Counts {
   readonly rows: readonly CountRow[];
   readonly warnings: readonly Finding[];
+  /** The warnings about negative counts, which are imported as 0. */
+  readonly negatives: readonly Finding[];
   /** How many rows have no SKU. Undefined if such a row is an error. */
   readonly withoutSku: number | undefined;
   /** How many rows have a SKU, but no count. */
@@ -29,6 +38,7 @@ interface Layout {
   readonly availableColumn: string;
   readonly skipsRowsWithoutSku: boolean;
   readonly skipsRowsWithoutCount: boolean;
+  readonly acceptsNegatives: boolean;
   readonly mustLookWestern: boolean;
 }
 
@@ -46,13 +56,15 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   const splitCounts = createSplitCountFinder(header, skuAt, countAt);
   const shiftedCounts = createShiftedCountFinder(header, skuAt, countAt);
   const lines = new Map<string, number>();
-  const rows: CountRow[] = [];
+  const separators: Separators = { decimals: new Set(), groups: new Set() };
+  const unread: UnreadRow[] = [];
+  const negatives: Finding[] = [];
   const flaws: Finding[] = [];
   const swallowed: Finding[] = [];
   let withoutSku = 0;
   let withoutCount = 0;
 
-  function countIn({ line, cells }: Row): CountRow {
+  function unreadRow({ line, cells }: Row): UnreadRow {
     const isSplit = cells.length > names.length && /^\d{3}$/.test(cells[countAt + 1] ?? '');
     if (isSplit || overflows(cells))
       throw new Error('the row has more cells than the header. Quote a cell that has a separator');
@@ -60,7 +72,13 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     const first = lines.get(sku);
     if (first !== undefined) throw new Error(`the SKU is also on line ${first}. Keep one row`);
     lines.set(sku, line);
-    return { line, sku, available: unitsIn(cells[countAt] ?? '') };
+    return { line, sku, count: cells[countAt] ?? '' };
+  }
+
+  function availableIn({ line, sku, count }: UnreadRow): number {
+    if (!layout.acceptsNegatives || !isNegative(count)) return unitsIn(count, separators);
+    negatives.push({ line, sku, text: `available is ${shown(count)}, and is imported as 0` });
+    return 0;
   }
 
   const overflows = (cells: Row['cells']): boolean => cells.slice(names.length).some(Boolean);
@@ -73,6 +91,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
     // In a row with too many cells, the SKU or the count may have moved to another cell.
     const fits = cells.length <= names.length;
+    if (!overflows(cells)) noteSeparators(cells[countAt] ?? '', separators);
     if (layout.skipsRowsWithoutSku && sku.trim() === '' && fits) {
       withoutSku += 1;
       return;
@@ -83,12 +102,12 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
       withoutCount += 1;
       return;
     }
-    if (rows.length + flaws.length === STOCK_LIMITS.importRows)
+    if (unread.length + flaws.length === STOCK_LIMITS.importRows)
       throw new Error(`It has more than ${STOCK_LIMITS.importRows} rows. Split it.`);
     splitCounts.add(row);
     shiftedCounts.add(row);
     try {
-      rows.push(countIn(row));
+      unread.push(unreadRow(row));
     } catch (error) {
       flaws.push({ line, sku, text: reasonOf(error) });
     }
@@ -96,6 +115,15 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
 
   function finish(): Counts {
     const { skipsRowsWithoutSku } = layout;
+    const rows: CountRow[] = [];
+    for (const row of unread) {
+      const { line, sku } = row;
+      try {
+        rows.push({ line, sku, available: availableIn(row) });
+      } catch (error) {
+        flaws.push({ line, sku, text: reasonOf(error) });
+      }
+    }
     if (flaws.length > 0) {
       const needsAdvice = !skipsRowsWithoutSku && flaws.some(({ sku }) => sku === '');
       throw new Error(
@@ -111,6 +139,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     return {
       rows,
       warnings: [...swallowed, ...splitCounts.finish(), ...shiftedCounts.finish()],
+      negatives,
       withoutSku: skipsRowsWithoutSku ? withoutSku : undefined,
       withoutCount,
     };

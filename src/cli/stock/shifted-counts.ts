@@ -2,6 +2,9 @@
 import type { Finding } from './findings.js';
 import type { Header, RowReader } from './spreadsheet.js';
 
+/** A count as exports write it. A number with two decimals is more likely a price. */
+const COUNT = /^-?\d+(?:[.,]000)?$/;
+
 /** Looks for shifted counts in the rows that are imported or skipped. A surplus cell that is not empty is an error. */
 export function createShiftedCountFinder(
   header: Header,
@@ -26,11 +29,11 @@ export function createShiftedCountFinder(
       const width = cells.length;
       rows += 1;
       leastWidth = Math.min(leastWidth, width);
-      const hasSpace = /^\d+$/.test(cells[countAt + 1] ?? '') && isSpacedLikeName(raw);
+      const hasSpace = COUNT.test(cells[countAt + 1] ?? '') && isSpacedLikeName(raw);
       const surplus = Math.max(hasSpace ? 1 : 0, width - header.cells.length);
       const later = cells
         .slice(countAt + 1, countAt + 1 + surplus)
-        .find((cell) => /^\d+$/.test(cell.trim()));
+        .find((cell) => COUNT.test(cell.trim()));
       if (countAt === 0 || later === undefined) return;
       const count = cells[countAt]?.trim() || 'empty';
       const text = `available is read as ${count}, but a separator in another cell may have moved it. If you meant ${later.trim()}, quote that cell`;

@@ -16,6 +16,11 @@ export interface FileOptions {
   readonly availableColumn?: string;
 }
 
+export interface StockFile extends Counts {
+  /** The encoding, if it is a guess. */
+  readonly guess: string | undefined;
+}
+
 const COLUMNS = ['sku', 'available'] as const;
 
 /** Without a byte order mark, Excel reads UTF-8 as the machine's code page. */
@@ -39,10 +44,10 @@ export async function readStockFile(
   file: string,
   options: FileOptions,
   note: (line: string) => void,
-): Promise<Counts> {
+): Promise<StockFile> {
   const { encoding, skuColumn = COLUMNS[0], availableColumn = COLUMNS[1] } = options;
   const skipsRowsWithoutSku = (options.skuColumn ?? options.availableColumn) !== undefined;
-  const skipsRowsWithoutCount = options.availableColumn !== undefined;
+  const isShopExport = options.availableColumn !== undefined;
   const columns = [skuColumn, availableColumn];
   if (new Set(columns.map(columnName).filter(Boolean)).size < columns.length)
     throw usageError('--sku-column and --available-column must name two different columns.');
@@ -59,10 +64,13 @@ export async function readStockFile(
         skuColumn,
         availableColumn,
         skipsRowsWithoutSku,
-        skipsRowsWithoutCount,
+        skipsRowsWithoutCount: isShopExport,
+        // In the format of `stock list`, -2 may be a typo, or be meant as a change.
+        acceptsNegatives: isShopExport,
         mustLookWestern,
       };
-      return readRows(text, header, () => createCountReader(header, layout));
+      const counts = await readRows(text, header, () => createCountReader(header, layout));
+      return { ...counts, guess };
     });
   } catch (error) {
     throw usageError(`${file} was not imported, and nothing changed.`, reasonOf(error));

@@ -4,11 +4,10 @@ import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { plain } from '../terminal.js';
-import { findingLines } from './findings.js';
 import { allStock, callInventory, inventoryOf } from './inventory.js';
-import { similarSkus } from './similar-skus.js';
 import { readStockFile, stockCsv, stockTable } from './stock-file.js';
 import type { FileOptions } from './stock-file.js';
+import { warningLines } from './warnings.js';
 
 export interface ImportOptions extends FileOptions {
   readonly dryRun?: boolean;
@@ -45,7 +44,8 @@ export async function importStock(
 ): Promise<ExitCode> {
   const { json, out, note } = context.terminal;
   const inventory = await inventoryOf(context);
-  const { rows, warnings, withoutSku, withoutCount } = await readStockFile(file, options, note);
+  const stockFile = await readStockFile(file, options, note);
+  const { rows, withoutSku, withoutCount } = stockFile;
   const current = await allStock(inventory).catch((error: unknown) => {
     // Only the warnings need the list, and a shop's own service may have none.
     if (dryRun || context.interrupted.aborted) throw error;
@@ -53,9 +53,7 @@ export async function importStock(
     return [];
   });
   const knownSkus = current.map(({ sku }) => sku);
-  const findings = [...warnings, ...similarSkus(rows, knownSkus)];
-  for (const line of findingLines(findings, dryRun ? Infinity : undefined))
-    note(`warning: ${line}`);
+  for (const line of warningLines(stockFile, knownSkus, dryRun)) note(`warning: ${line}`);
   const items = rows.map(({ sku, available }) => ({ sku, available }));
   const call = { method: 'POST', path: '/stock', body: { items } } as const;
   const result: Preview = dryRun
