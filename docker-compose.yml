@@ -105,7 +105,7 @@ x-health: &health
 services:
   postgres:
     <<: *keeps-running
-    image: postgres:18.6-trixie
+    image: postgres:18.7-trixie
     # The API, the worker and the services use about 80 connections, and Temporal up to 120.
     command: [postgres, -c, max_connections=300]
     environment:
@@ -122,7 +122,7 @@ services:
 
   # The image's /docker-entrypoint-initdb.d runs only once, so it would never finish an interrupted setup.
   databases:
-    image: postgres:18.6-trixie
+    image: postgres:18.7-trixie
     entrypoint: [sh, /create-databases.sh]
     # Postgres needs no password from its own address, so this script can set a new one.
     network_mode: service:postgres
