@@ -136,6 +136,7 @@ const SUITES = {
       'e2e/compatibility/rules',
       'launcher/orphans',
       'launcher/postgres-lock',
+      'platform/handshake',
       'platform/http/connections',
       'platform/http/serve',
       'platform/logger',

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { outputStats } from '../platform/standard-output.js';
 import { processEnvironment } from '../platform/config.js';
 import type { Environment } from '../platform/config.js';
+import { allowSlowHandshakes } from '../platform/handshake.js';
 import { EXIT } from './exit-codes.js';
 import { runCommandLine } from './run.js';
 import type { Streams } from './terminal.js';
@@ -12,6 +13,7 @@ const SHELL_CHECK_INTERVAL_MS = 200;
 
 /** Runs a command line with this process's environment, streams and signals, and sets its exit code. */
 export async function runCli(args: readonly string[]): Promise<void> {
+  allowSlowHandshakes();
   const env = processEnvironment();
   const interrupted = new AbortController();
   const interrupt = (): void => interrupted.abort();

@@ -2,6 +2,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import { reasonOf } from '../util/reason-of.js';
 import { configOfProcess } from './config.js';
 import type { Config } from './config.js';
+import { allowSlowHandshakes } from './handshake.js';
 import { createLogger } from './logger.js';
 import { paymentWarning } from './payment-config.js';
 import { urlWarnings } from './postgres/url.js';
@@ -15,6 +16,7 @@ export async function runProcess(
   name: string,
   run: (config: Config, logger: FastifyBaseLogger) => Promise<void>,
 ): Promise<void> {
+  allowSlowHandshakes();
   const config = configOfProcess(name);
   const logger = createLogger(name, config.logLevel);
   // Node would print warnings, such as pg's about sslmode, as plain text.

@@ -2,6 +2,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type { Config } from '../platform/config.js';
 import { callService } from '../platform/downstream/client.js';
 import type { Service } from '../platform/downstream/service.js';
+import { HANDSHAKE_TIMEOUT_MS } from '../platform/handshake.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { isLoopback } from '../platform/http/local-host.js';
 import { serve } from '../platform/http/serve.js';
@@ -47,8 +48,8 @@ export function runService(
   });
 }
 
-/** The customer's browser waits for this call. */
-const NOTIFY_TIMEOUT_MS = 2_000;
+/** The customer's browser waits for this call. It still has time after an address that does not respond. */
+const NOTIFY_TIMEOUT_MS = HANDSHAKE_TIMEOUT_MS + 1_000;
 
 /** Wakes an order whose pending payment has settled. One attempt is enough, because the workflow also polls. */
 function createNotifier(

@@ -50,7 +50,7 @@ export async function createDatabase(name: DatabaseName): Promise<TestDatabase> 
 }
 
 /**
- * The product's pool, but with a minute to get a connection instead of three seconds, so that tests with many
+ * The product's pool, but with a minute to get a connection instead of five seconds, so that tests with many
  * concurrent requests pass on a busy machine.
  */
 export function openPool(connectionString: string, options: Partial<PoolOptions> = {}): pg.Pool {

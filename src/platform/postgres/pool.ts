@@ -1,10 +1,14 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
 import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
+import { HANDSHAKE_TIMEOUT_MS } from '../handshake.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
 
-/** A request that gets no connection must fail with 503 instead of hanging. */
-export const CONNECT_TIMEOUT_MS = 3_000;
+/**
+ * A request that gets no connection must fail with 503 instead of hanging. A login still has 3 s after an address that
+ * does not respond.
+ */
+export const CONNECT_TIMEOUT_MS = HANDSHAKE_TIMEOUT_MS + 3_000;
 
 /** A full queue takes about 10 MB. A longer queue would exceed the connect timeout anyway. */
 const MAX_WAITING = 5_000;

@@ -55,7 +55,9 @@ const listeners = new Set<Wake>();
 /** The connection's name must differ from "order-saga outcomes", which `order-saga upgrade` takes for an API of 0.1.0. */
 const DEFAULT_NAME = 'saga outcomes';
 
-const CONNECT_TIMEOUT_MS = 3_000;
+/** Leaves time for the login after an address that does not respond. */
+const CONNECT_TIMEOUT_MS = 5_000;
+const PING_TIMEOUT_MS = 3_000;
 const RECONNECT_MS = 1_000;
 const PING_INTERVAL_MS = 10_000;
 const CLOSE_TIMEOUT_MS = 500;
@@ -152,7 +154,7 @@ export function listenForOutcomes(
       password: config.password,
       application_name: applicationName,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
-      query_timeout: CONNECT_TIMEOUT_MS,
+      query_timeout: PING_TIMEOUT_MS,
       stream: () => socket,
     });
     const over = new AbortController();

@@ -51,10 +51,10 @@ describe('a pool of connections', () => {
     const pool = poolOn(database.url);
     await pool.query('select');
     const held = await pool.connect();
-    // A timer can fire a fraction of a millisecond early, and the check below needs three full seconds.
+    // A timer can fire a fraction of a millisecond early, and the check below needs five full seconds.
     await sleep(2);
 
-    // When this query times out, no connection has been released for three seconds.
+    // When this query times out, no connection has been released for five seconds.
     const timedOut = await pool.query('select').catch((error: unknown) => error);
 
     held.release();
