@@ -15,7 +15,12 @@ import type { HttpApp } from './app-type.js';
 import { measureRequests } from '../metrics/http.js';
 import { isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.js';
 import { traceRequests } from '../tracing/requests.js';
-import { endConnectionsWhenClosing, limitConnections, MAX_CONNECTIONS } from './connections.js';
+import {
+  endConnectionsWhenClosing,
+  limitConnections,
+  MAX_CONNECTIONS,
+  trackConnections,
+} from './connections.js';
 import { acceptStrictJson } from './json-body.js';
 import { Problem, sendProblem } from './problem.js';
 import type { ProblemType } from './problem.js';
@@ -29,10 +34,10 @@ import { headProblemOf } from './well-formed.js';
  */
 const REQUEST_TIMEOUT_MS = 10_000;
 /**
- * This timeout is longer than a load balancer's idle timeout, so that the balancer closes first. Some balancers use one
- * timeout for idle connections and for responses, and a response may take 75 s.
+ * A load balancer must close an idle connection first, or a request that crosses the close gets no response. Google's
+ * keeps one for 600 s, which cannot be changed.
  */
-const KEEP_ALIVE_TIMEOUT_MS = 120_000;
+const KEEP_ALIVE_TIMEOUT_MS = 620_000;
 
 /** Every response begins sooner than this, so a connection that stays silent has a client that is not reading. */
 const SILENCE_TIMEOUT_MS = 90_000;
@@ -128,8 +133,9 @@ export function createHttpApp(
   app.setNotFoundHandler(() => {
     throw new Problem(PROTOCOL_PROBLEMS['not-found']);
   });
-  limitConnections(app, maxConnections, () => unavailable('overloaded'));
-  endConnectionsWhenClosing(app);
+  const connections = trackConnections(app.server);
+  limitConnections(app, connections, maxConnections, () => unavailable('overloaded'));
+  endConnectionsWhenClosing(app, connections);
   app.setErrorHandler((error, request, reply) => {
     // Fastify closes the connection after a body error. Keep it open and discard the rest, as for other errors.
     void reply.removeHeader('connection');

@@ -1,9 +1,9 @@
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { HttpApp } from './app-type.js';
 import type { Problem } from './problem.js';
 
-/** This many connections take about 200 MB if each has sent a request. Further connections get a 503. */
+/** This many connections take about 200 MB if each has sent a request. */
 export const MAX_CONNECTIONS = 10_000;
 
 /** How many connections above the limit get a 503. Node closes any further ones without a response. */
@@ -23,19 +23,60 @@ export const PROBES: ReadonlySet<string> = new Set([
   '/metrics',
 ]);
 
+export interface Connections {
+  /** The open connections, each with its current request. */
+  readonly requests: ReadonlyMap<Socket, IncomingMessage | undefined>;
+  /** The connections that are kept alive after a response, the longest idle first. */
+  readonly idle: ReadonlySet<Socket>;
+}
+
+export function trackConnections(server: Server): Connections {
+  const requests = new Map<Socket, IncomingMessage | undefined>();
+  const idle = new Set<Socket>();
+  server.on('connection', (socket) => {
+    requests.set(socket, undefined);
+    socket.once('close', () => {
+      requests.delete(socket);
+      idle.delete(socket);
+    });
+  });
+  server.on('request', (request, response) => {
+    const { socket } = request;
+    requests.set(socket, request);
+    idle.delete(socket);
+    response.once('close', () => {
+      // A pipelined request may already have replaced this one.
+      if (requests.get(socket) !== request) return;
+      requests.set(socket, undefined);
+      idle.add(socket);
+    });
+  });
+  return { requests, idle };
+}
+
 /**
- * Limits the open connections. One above the limit serves only probes, and closes after its first response.
+ * Limits the open connections. At the limit, a new connection replaces the one that has been idle for longest. If none
+ * is idle, it serves only probes, and closes after its first response.
  *
  * A connection that asks for a protocol upgrade closes after its response too.
  */
-export function limitConnections(app: HttpApp, max: number, overloaded: () => Problem): void {
+export function limitConnections(
+  app: HttpApp,
+  { idle }: Connections,
+  max: number,
+  overloaded: () => Problem,
+): void {
   const tooMany = new WeakSet<Socket>();
-  let open = 0;
+  const admitted = new Set<Socket>();
   app.server.maxConnections = max + OVERFLOW_CONNECTIONS;
   app.server.on('connection', (socket) => {
-    open += 1;
-    socket.once('close', () => (open -= 1));
-    if (open > max) tooMany.add(socket);
+    for (const oldest of idle) {
+      if (admitted.size < max) break;
+      if (admitted.delete(oldest)) oldest.destroy();
+    }
+    if (admitted.size < max) admitted.add(socket);
+    else tooMany.add(socket);
+    socket.once('close', () => admitted.delete(socket));
   });
   app.addHook('onRequest', ({ raw, routeOptions }, _reply, done) => {
     const isProbe = PROBES.has(routeOptions.url ?? '');
@@ -55,22 +96,8 @@ export function limitConnections(app: HttpApp, max: number, overloaded: () => Pr
  * Node and Fastify close only the connections that are idle when the shutdown begins. They keep a busy one for the
  * whole keep-alive time, and wait forever for one that never completes its request.
  */
-export function endConnectionsWhenClosing(app: HttpApp): void {
-  /** The open connections, each with its current request. */
-  const requests = new Map<Socket, IncomingMessage | undefined>();
+export function endConnectionsWhenClosing(app: HttpApp, { requests }: Connections): void {
   let closing = false;
-  app.server.on('connection', (socket) => {
-    requests.set(socket, undefined);
-    socket.once('close', () => requests.delete(socket));
-  });
-  app.server.on('request', (request, response) => {
-    const { socket } = request;
-    requests.set(socket, request);
-    response.once('close', () => {
-      // A pipelined request may already have replaced this one.
-      if (requests.get(socket) === request) requests.set(socket, undefined);
-    });
-  });
   app.addHook('preClose', (done) => {
     closing = true;
     let before = new Map(requests);

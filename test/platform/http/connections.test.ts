@@ -44,6 +44,11 @@ describe('an HTTP server’s connections', () => {
     await Promise.all(sockets.map((socket) => once(socket, 'connect')));
     return sockets;
   };
+  /** Sends a request, and leaves the connection open. @returns the response. */
+  const work = async (socket: Socket): Promise<string> => {
+    socket.write('POST /work HTTP/1.1\r\nHost: a\r\n\r\n');
+    return String((await once(socket, 'data'))[0]);
+  };
   /** Sends a request on its own keep-alive connection. */
   const send = async (method: string, path: string) => {
     const agent = new Agent({ keepAlive: true });
@@ -56,11 +61,43 @@ describe('an HTTP server’s connections', () => {
     return { status: response.statusCode, headers: response.headers, text };
   };
 
-  it('stay open when idle for longer than the 110 s that the manual allows a proxy', async () => {
+  it('stay open when idle for longer than the 600 s of Google’s load balancer', async () => {
     const { headers } = await send('GET', '/healthz');
 
-    const [, seconds] = /^timeout=(\d+)$/.exec(String(headers['keep-alive'])) ?? [];
-    assert.ok(Number(seconds) > 110, `${seconds} s`);
+    assert.equal(headers['keep-alive'], 'timeout=620');
+  });
+
+  it('make room at the limit by closing the one that has been idle for longest', async () => {
+    const [first, second, third] = (await idle(MAX)) as [Socket, Socket, Socket];
+    for (const socket of [first, second, third, first]) await work(socket);
+    const closed = once(second, 'close');
+
+    assert.equal((await send('POST', '/work')).status, 200);
+
+    await closed;
+    for (const socket of [first, third]) assert.match(await work(socket), /^HTTP\/1\.1 200/);
+  });
+
+  it('keep their place at the limit while they have a request', async () => {
+    const sockets = await idle(MAX);
+    for (const socket of sockets) {
+      await work(socket);
+      socket.write('GET /held HTTP/1.1\r\nHost: a\r\n\r\n');
+      await once(app.server, 'request');
+    }
+
+    assert.equal((await send('POST', '/work')).status, 503);
+
+    for (const socket of sockets) socket.resetAndDestroy();
+  });
+
+  it('close at shutdown if they are idle', async () => {
+    const [socket] = (await idle(1)) as [Socket];
+    await work(socket);
+
+    await Promise.all([app.close(), once(socket, 'close')]);
+
+    assert.ok(socket.readableEnded);
   });
 
   it('close a queued response when the client disconnects', async () => {
