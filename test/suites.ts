@@ -55,6 +55,7 @@ const SUITES = {
       'e2e/refund-events',
       'e2e/shop-steps',
       'e2e/hosted-postgres',
+      'e2e/go-live',
       'e2e/upgrade/data-folder',
       'e2e/upgrade/partial-capture',
     ],
