@@ -9,6 +9,7 @@ import type { MetricsSource } from '../platform/metrics/route.js';
 import { watchLevel } from '../platform/postgres/level-guard.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
 import { connectionName } from '../platform/postgres/upgrade-level.js';
+import { currentUrl } from '../platform/postgres/url-files.js';
 import { driverUrl } from '../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { keepRegistering } from '../platform/temporal/search-attributes.js';
@@ -48,7 +49,7 @@ export async function serveApi(
   if (config.apiKeys.length === 0) await requireStoredTenants(pool, logger);
   const { client, namespace, close } = connectTemporal(temporalConfig(processEnvironment()));
   const outcomes = listenForOutcomes(
-    driverUrl(connectionString),
+    feedConnection(connectionString),
     (err) => logger.warn({ err }, 'lost the outcome feed; polling the rows until it is back'),
     applicationName,
   );
@@ -78,6 +79,17 @@ export async function serveApi(
     },
     delayMs: SHUTDOWN_DELAY_MS + (worker?.graceMs ?? 0),
   });
+}
+
+/** The settings of the connection that listens, with the current login. @throws Error if the URL contradicts itself. */
+function feedConnection(url: string): pg.ClientConfig {
+  // Otherwise the feed would only log the error, at each attempt.
+  driverUrl(url);
+  return {
+    get connectionString() {
+      return driverUrl(currentUrl('DATABASE_URL', url));
+    },
+  };
 }
 
 /**

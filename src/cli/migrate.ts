@@ -1,6 +1,7 @@
 import { ConfigError } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { migrate as migrateDatabase } from '../platform/postgres/migrate.js';
+import { currentUrl } from '../platform/postgres/url-files.js';
 import { urlWarnings } from '../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import {
@@ -37,9 +38,9 @@ async function migrateDatabases({
   inventoryDatabaseUrl,
 }: Config): Promise<void> {
   const databases = [
-    ['orders', databaseUrl],
-    ['payment', paymentDatabaseUrl],
-    ['inventory', inventoryDatabaseUrl],
+    ['orders', databaseUrl, 'DATABASE_URL'],
+    ['payment', paymentDatabaseUrl, 'PAYMENT_DATABASE_URL'],
+    ['inventory', inventoryDatabaseUrl, 'INVENTORY_DATABASE_URL'],
   ] as const;
   if (databases.every(([, url]) => url === undefined)) {
     throw new ConfigError([
@@ -47,12 +48,14 @@ async function migrateDatabases({
         'each that is set is migrated.',
     ]);
   }
-  for (const [name, url] of databases) {
+  for (const [name, url, variable] of databases) {
     if (url === undefined) continue;
-    const versions = await migrateDatabase(name, url).catch((cause: unknown) => {
-      const reason = reasonOf(cause);
-      throw new Error(`${name}: ${reason}`, { cause });
-    });
+    const versions = await migrateDatabase(name, currentUrl(variable, url)).catch(
+      (cause: unknown) => {
+        const reason = reasonOf(cause);
+        throw new Error(`${name}: ${reason}`, { cause });
+      },
+    );
     console.log(
       `${name}: ${versions.length === 0 ? 'up to date' : `applied ${versions.join(', ')}`}`,
     );

@@ -1,4 +1,5 @@
 import { freePort } from '../platform/http/free-port.js';
+import { withUrlFiles } from '../platform/postgres/url-files.js';
 import { bringUpDatabases } from './bring-up-databases.js';
 import { bringUpTemporal } from './bring-up-temporal.js';
 import { startBugNotices } from './bug-notices.js';
@@ -85,7 +86,13 @@ async function bringUpProcess(
       stopGraceMs: STOP_GRACE_MS + (entriesOf(name).includes('worker') ? config.stepTimeoutMs : 0),
       start: async (onChild, stopping) => {
         const log = await logFile(dataDir, name);
-        const command = { program: programOf(name), dataDir, env, logFile: log, url };
+        const command = {
+          program: programOf(name),
+          dataDir,
+          env: withUrlFiles(env),
+          logFile: log,
+          url,
+        };
         await startAppProcess(command, onChild, stopping);
       },
     },

@@ -1,6 +1,7 @@
 import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
+import { followUrlFile } from './postgres/url-files.js';
 import { readConfig } from './read-config.js';
 import { fileFormOf, readSecretFile } from './secret-files.js';
 import { SETTINGS, usedByProcess } from './settings/index.js';
@@ -45,6 +46,8 @@ export function loadSecretFiles(): void {
     if (found === undefined || 'problem' in found) continue;
     process.env[name] = found.value;
     secretsFromFiles.add(found.value);
+    const path = process.env[fileFormOf(name)] ?? '';
+    if (name.endsWith('DATABASE_URL')) followUrlFile(name, path.trim(), found.value);
     Reflect.deleteProperty(process.env, fileFormOf(name));
   }
 }

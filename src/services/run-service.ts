@@ -23,7 +23,7 @@ export interface ServiceSettings {
 
 /** Runs a service until SIGINT or SIGTERM. It then finishes the calls in flight, and drops those that a fault holds. */
 export function runService(
-  name: string,
+  name: 'payment' | 'inventory',
   buildApp: (deps: ServiceDeps) => HttpApp,
   settingsOf: (config: Config) => ServiceSettings,
 ): Promise<void> {
@@ -36,6 +36,7 @@ export function runService(
       );
     const pool = createPool({
       connectionString: databaseUrl,
+      urlVariable: name === 'payment' ? 'PAYMENT_DATABASE_URL' : 'INVENTORY_DATABASE_URL',
       max: config.databasePoolSize ?? POOL_SIZE,
       applicationName: `order-saga ${name}`,
       onIdleError: (err) => logger.warn({ err }, 'an idle database connection was lost'),

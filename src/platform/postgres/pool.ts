@@ -3,6 +3,8 @@ import pg from 'pg';
 import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
 import { HANDSHAKE_TIMEOUT_MS } from '../handshake.js';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
+import { currentUrl } from './url-files.js';
+import type { UrlVariable } from './url-files.js';
 
 /**
  * A request that gets no connection must fail with 503 instead of hanging. A login still has 3 s after an address that
@@ -15,6 +17,8 @@ const MAX_WAITING = 5_000;
 
 export interface PoolOptions {
   readonly connectionString: string;
+  /** The variable whose file may rotate the URL's user and password. Default: DATABASE_URL. */
+  readonly urlVariable?: UrlVariable;
   /** The maximum number of connections. */
   readonly max: number;
   /** The name that `pg_stat_activity` shows. */
@@ -34,14 +38,19 @@ export interface PoolOptions {
  * that `isDatabaseUnavailable` recognizes.
  */
 export function createPool(options: PoolOptions): pg.Pool {
+  const { connectionString, urlVariable = 'DATABASE_URL' } = options;
   const pool = new BoundedPool(options.maxWaiting ?? MAX_WAITING, {
-    connectionString: options.connectionString,
     max: options.max,
     application_name: options.applicationName,
     connectionTimeoutMillis: options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS,
     query_timeout: STATEMENT_TIMEOUT_MS + 1_000,
     keepAlive: true,
     Client: PooledClient,
+  });
+  // The pool passes its options to each new client.
+  Object.defineProperty(pool.options, 'connectionString', {
+    enumerable: true,
+    get: () => currentUrl(urlVariable, connectionString),
   });
   // Without a listener, the process would exit when the server closes an idle connection.
   pool.on('error', options.onIdleError);

@@ -149,6 +149,7 @@ export function listenForOutcomes(
     const socket = new Socket();
     if (!ref) socket.unref();
     const one = new pg.Client({
+      // The settings are read for each connection, because a getter may return a new password.
       ...config,
       // A pool's options hide the password from a spread.
       password: config.password,
