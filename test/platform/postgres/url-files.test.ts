@@ -4,12 +4,13 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { temporaryFolder } from '../../../hammer/cleanup.js';
+import type * as UrlFiles from '../../../src/platform/postgres/url-files.js';
 import { execute } from '../../support/process.js';
 
 const FIRST = 'postgres://a:old@db:5433/orders?application_name=shop';
 
 describe('a database URL in a file', () => {
-  let files: typeof import('../../../src/platform/postgres/url-files.js');
+  let files: typeof UrlFiles;
   let folder: string;
   let path: string;
   let copies = 0;
