@@ -13,6 +13,9 @@ const MAX_SUBJECTS = 4;
  */
 const RECENT = { calls: 100, ms: 120_000 };
 
+/** How many subjects the search tries at each level. It bounds the work for large carts. */
+const MAX_SUSPECTS = 8;
+
 /** What a service could limit a call by: its tenant, customer and items. They must reach no log, metric or history. */
 export type Subjects = readonly string[];
 
@@ -28,6 +31,9 @@ export function subjectsOf(tenant: string | undefined, { userId, items }: Body):
   return [...named('tenant', [tenant]), ...named('customer', [userId]), ...named('item', skus)];
 }
 
+export const customerAmong = (subjects: Subjects): string | undefined =>
+  subjects.find((subject) => subject.startsWith('customer '));
+
 const named = (kind: string, values: readonly unknown[]): Subjects =>
   values.filter((value) => typeof value === 'string').map((value) => `${kind} ${value}`);
 
@@ -42,25 +48,27 @@ export function createLimitScope(): LimitScope {
       // What this call shares with the limited ones, such as a shop's only tenant, is no reason to hold it up if something
       // else explains their 429s.
       const own = new Set(subjects);
-      let unexplained = limited
-        .filter(({ atMs }) => performance.now() - atMs < RECENT.ms)
-        .map((call) => call.subjects.filter((subject) => !own.has(subject)));
-      for (let n = 0; n < MAX_SUBJECTS; n += 1) {
-        const suspect = mostFrequent(unexplained.flat());
-        unexplained = unexplained.filter((call) => !call.includes(suspect));
-      }
-      return unexplained.length === 0;
+      const recent = limited.filter(({ atMs }) => performance.now() - atMs < RECENT.ms);
+      const others = recent.map((call) => call.subjects.filter((subject) => !own.has(subject)));
+      return areExplained(others, MAX_SUBJECTS);
     },
   };
 }
 
-function mostFrequent(subjects: Subjects): string {
+/** Whether there are at most `most` subjects such that each call has one of them. */
+function areExplained(calls: readonly Subjects[], most: number): boolean {
+  if (calls.length === 0) return true;
   const counts = new Map<string, number>();
-  let most = { subject: '', count: 0 };
-  for (const subject of subjects) {
-    const count = (counts.get(subject) ?? 0) + 1;
-    counts.set(subject, count);
-    if (count > most.count) most = { subject, count };
-  }
-  return most.subject;
+  for (const subject of calls.flat()) counts.set(subject, (counts.get(subject) ?? 0) + 1);
+  // At least one of those subjects explains an equal share of the calls.
+  return [...counts]
+    .filter(([, count]) => count * most >= calls.length)
+    .sort(([, one], [, other]) => other - one)
+    .slice(0, MAX_SUSPECTS)
+    .some(([suspect]) =>
+      areExplained(
+        calls.filter((call) => !call.includes(suspect)),
+        most - 1,
+      ),
+    );
 }

@@ -9,7 +9,8 @@
  *    turn and which goes first. `rate-limiter.ts` gives out the turns, by what the service has recently served.
  * 4. `callInTurn`, below, sends the call again, with a turn for each further 429.
  * 5. After a deadline without a result, the step is back at 1. The `Overflow` says for how long the service has returned
- *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long. So that last call needs no turn.
+ *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long.
+ *    A call that was never sent goes out before that, without a turn.
  *
  * A call that cannot queue, such as a compensation, stays in the main queue. It gets the next turn, and Temporal retries it.
  */
@@ -40,7 +41,7 @@ const WAITING_SHARE = 0.5;
  */
 const MAX_UNCOUNTED_429S = 6;
 
-/** A call needs no turn after this many deadlines of only 429s. That is before `STALLED_DEADLINES` in `start-over.ts`. */
+/** An untried call needs no turn after this many deadlines of only 429s. That is before `STALLED_DEADLINES` in `start-over.ts`. */
 const OUT_OF_TURN_DEADLINES = 2.3;
 
 export interface Limit {
@@ -76,25 +77,32 @@ export async function callAtPace(
       ? { ...call, signal, place: 'canQueue', patienceMs: Math.min(PATIENCE_MS, waitMs) }
       : { ...call, signal, place: 'cannotQueue', patienceMs: waitMs },
   );
-  const maySend = hasTurn || isOutOfTime(throttle, call.key, attempt);
+  // A payment keeps its pace, because nothing is charged yet.
+  const isUntried = !throttle.pacesFirstCall && throttle.countOf(call.key) === 0;
+  // The other orders' 429s from before an untried step began do not count against it.
+  const stalledMs = Math.min(
+    throttle.stalledMs(call.key),
+    (isUntried ? attempt.waitedMs : undefined) ?? Infinity,
+  );
+  const maySend = hasTurn || (isUntried && isOutOfTime(attempt, stalledMs));
   const response = maySend ? await sendAndReport(throttle, call) : undefined;
   if (response !== undefined && response.status !== 429) return response;
   const message = messageOf(call, response);
   if (!canOverflow) throw retried(attempt, message, response?.retryAfterMs);
-  throw overflowed(limit, call.key, message, response && delayAfter(response));
+  if (response === undefined) throw overflowed(limit, message, stalledMs);
+  throw overflowed(limit, message, throttle.stalledMs(call.key), delayAfter(response));
 }
 
 /**
- * Whether a call goes out without a turn, because its order could otherwise be cancelled for the 429s of other orders.
- * A payment keeps its pace, as nothing is charged yet.
+ * Whether the workflow may give the step up if this attempt fails. An untried call then goes out without a turn. No
+ * sooner, because such calls could keep a service over a limit that also counts rejected calls.
  */
-function isOutOfTime(throttle: Throttle, key: string, { canOverflow }: StepAttempt): boolean {
+function isOutOfTime({ canOverflow }: StepAttempt, stalledMs: number): boolean {
   const { isLocal, scheduleToCloseTimeoutMs } = activityInfo();
-  if (throttle.pacesFirstCall || isLocal) return false;
-  // An order from before level 5 ends at its first deadline.
-  if (!canOverflow) return throttle.countOf(key) === 0;
+  // A regular activity follows a local one. An order from before level 5 ends at its first deadline.
+  if (!canOverflow) return !isLocal;
   const leastDeadlineMs = scheduleToCloseTimeoutMs - ATTEMPT_OVERHEAD_MS;
-  return throttle.stalledMs(key) >= leastDeadlineMs * OUT_OF_TURN_DEADLINES;
+  return stalledMs >= leastDeadlineMs * OUT_OF_TURN_DEADLINES;
 }
 
 /**
@@ -133,7 +141,7 @@ async function callInTurn(
   ) {
     throw retried(attempt, message, response?.retryAfterMs);
   }
-  throw overflowed(limit, call.key, message, delayAfter(response));
+  throw overflowed(limit, message, throttle.stalledMs(call.key), delayAfter(response));
 }
 
 async function sendAndReport(throttle: Throttle, call: Call): Promise<ServiceResponse> {
@@ -162,15 +170,15 @@ function retried(attempt: StepAttempt, message: string, retryAfterMs = NaN): Err
 
 /** Ends this activity, so that the workflow schedules the step in the overflow queue. */
 function overflowed(
-  { throttle, overflowQueue }: Limit,
-  key: string,
+  { overflowQueue }: Limit,
   message: string,
+  stalledMs: number,
   delayMs = 0,
 ): Error {
   const overflow: Overflow = {
     taskQueue: overflowQueue,
     delayMs,
-    stalledMs: Math.round(throttle.stalledMs(key)),
+    stalledMs: Math.round(stalledMs),
     earlierAttempts: activityInfo().attempt - 1,
   };
   return ApplicationFailure.create({

@@ -5,7 +5,7 @@
  *
  * A first call needs a turn only while first calls yield, and only if the limit may be about it (`limit-scope.ts`).
  */
-import { createLimitScope } from './limit-scope.js';
+import { createLimitScope, customerAmong } from './limit-scope.js';
 import { createRateLimiter } from './rate-limiter.js';
 import type { RateLimiter } from './rate-limiter.js';
 import { createStreaks } from './streaks.js';
@@ -30,10 +30,10 @@ const TUNING = {
 const YIELD_MS = 2_000;
 
 /**
- * Once this many first calls have had a 429, and no call was served for `afterMs`, first calls yield for `yieldMs`. They
+ * Once the first calls of this many customers have had a 429, and no call was served for `afterMs`, first calls yield for `yieldMs`. They
  * alone could keep a service over a limit that also counts rejected calls.
  */
-const UNSERVED = { calls: 5, afterMs: 2_000, yieldMs: 20_000 };
+const UNSERVED = { customers: 5, afterMs: 2_000, yieldMs: 20_000 };
 
 export interface PacingOptions {
   /**
@@ -64,7 +64,7 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
   const isolated = createRateLimiter(turnsPerServed);
   const streaks = createStreaks();
   const scope = createLimitScope();
-  let unserved: { count: number; readonly sinceMs: number } | undefined;
+  let unserved: { readonly customers: Set<string>; readonly sinceMs: number } | undefined;
   let yieldsUntilMs = -Infinity;
   const isYielding = (): boolean => performance.now() < yieldsUntilMs;
   const limiterOf = (key: string): RateLimiter =>
@@ -95,10 +95,11 @@ export function createThrottle({ pacesFirstCall = false }: PacingOptions = {}): 
   function recordFirst429({ key, subjects = [] }: PacedCall): void {
     if (streaks.countOf(key) > 0) return;
     scope.add(subjects);
-    unserved ??= { count: 0, sinceMs: performance.now() };
-    unserved.count += 1;
-    const hasLasted = isYielding() || performance.now() - unserved.sinceMs >= UNSERVED.afterMs;
-    if (hasLasted && unserved.count >= UNSERVED.calls) yieldFor(UNSERVED.yieldMs);
+    unserved ??= { customers: new Set(), sinceMs: performance.now() };
+    const { customers, sinceMs } = unserved;
+    if (customers.size < UNSERVED.customers) customers.add(customerAmong(subjects) ?? key);
+    const hasLasted = isYielding() || performance.now() - sinceMs >= UNSERVED.afterMs;
+    if (hasLasted && customers.size === UNSERVED.customers) yieldFor(UNSERVED.yieldMs);
   }
 
   function yieldFor(ms: number): void {

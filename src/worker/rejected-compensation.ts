@@ -4,8 +4,8 @@ import { FAILURES } from '../domain/failures.js';
 import type { BoundMirror } from '../orders/mirror/bind-mirror.js';
 import { within } from '../util/within.js';
 
-/** The share of an attempt's time that the read may take. The rejection must still be reported in time. */
-const READ_SHARE = 0.25;
+/** The share of an attempt's remaining time that the read may take. The rejection must still be reported in time. */
+const READ_SHARE = 0.5;
 
 /**
  * Reads the payment before a compensation's rejection is stored. The rejection does not say which of the payment's refunds
@@ -21,13 +21,18 @@ export function withReadAfterRejection(
   }
   return {
     ...activities,
-    refundPayment: (ref, attempt) =>
-      activities.refundPayment(ref, attempt).catch(async (error: unknown) => {
+    async refundPayment(ref, attempt) {
+      const endMs = performance.now() + (attempt.timeoutMs ?? 0);
+      try {
+        return await activities.refundPayment(ref, attempt);
+      } catch (error) {
         if (error instanceof ApplicationFailure && error.type === FAILURES.undoRefused) {
+          const patienceMs = Math.max(0, endMs - performance.now()) * READ_SHARE;
           // Without the read, outdated-view.ts works from the last view.
-          await within((attempt.timeoutMs ?? 0) * READ_SHARE, read(ref.orderId)).catch(() => {});
+          await within(patienceMs, read(ref.orderId)).catch(() => {});
         }
         throw error;
-      }),
+      }
+    },
   };
 }

@@ -70,10 +70,18 @@ describe('a new order at a service that returns 429', () => {
     await start(options);
     clock.tick(ms);
     for (let n = 0; n < 16; n += 1) {
-      const subjects = subjectsOf('big', adasOrder);
+      const subjects = subjectsOf('big', { ...adasOrder, userId: `user ${n}` });
       service.limit.throttle.record({ key: `waiting ${n}`, subjects }, 'limited');
     }
   }
+
+  it('does not wait for one customer’s orders', async () => {
+    await start();
+    clock.tick(2_000);
+    await call(adasOrder);
+
+    assert.equal(await mustWait(adasOrder), false);
+  });
 
   it('waits if it is like the limited ones', async () => {
     await stall(2_000);
@@ -82,7 +90,6 @@ describe('a new order at a service that returns 429', () => {
   });
 
   for (const [what, body, tenant] of [
-    ['customer', { ...adasOrder, userId: 'bo' }, 'big'],
     ['item', { ...adasOrder, items: cart('LAMP', 'BAG') }, 'big'],
     ['tenant', adasOrder, 'small'],
   ] as const) {
@@ -100,7 +107,8 @@ describe('a new order at a service that returns 429', () => {
   it('is sent without a turn before the workflow gives it up', async () => {
     await stall(2.35 * DEADLINE_MS);
 
-    assert.equal(await mustWait(adasOrder), false);
+    assert.equal(await mustWait(adasOrder, { waitedMs: 2.35 * DEADLINE_MS }), false);
+    assert.equal(await mustWait(adasOrder, { waitedMs: 2 * DEADLINE_MS }), true);
   });
 
   it('is sent without a turn if it has no overflow queue', async () => {

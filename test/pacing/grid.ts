@@ -5,7 +5,7 @@ import type { Random } from '../../hammer/random.js';
 import { tokenBucket } from '../../hammer/token-bucket.js';
 import { SEED } from '../support/seed.js';
 import { countingRejections, fixedWindow } from './limit-shapes.js';
-import { arrivals, simulate, STEP_TIMEOUT_MS } from './simulation.js';
+import { arrivals, simulate } from './simulation.js';
 import type { EndedStep, Step } from './simulation.js';
 
 /** What an order has that the limit is about. */
@@ -17,9 +17,11 @@ interface Mark {
 
 const SCOPES = {
   'one customer': () => ({ userId: 'ada' }),
+  'four customers': (n) => ({ userId: `user ${n % 4}` }),
   'one item': () => ({ sku: 'X' }),
   'two items': (n) => ({ sku: n % 2 ? 'X' : 'Y' }),
   'one tenant': () => ({ tenant: 'big' }),
+  'four tenants': (n) => ({ tenant: `tenant ${n % 4}` }),
   'a tenant and an item': (n) => (n % 2 ? { tenant: 'big' } : { sku: 'X' }),
   'something unseen': () => ({}),
   'all orders': () => ({}),
@@ -121,7 +123,7 @@ async function runCell(cell: Cell, seed: string) {
     const [first, ...others] = CARTS[cell.cart](random);
     const items = [sku ?? first, ...others].map((one) => ({ sku: one, quantity: 1 }));
     // The inventory gets no user ID, and a check does.
-    const hasUser = cell.scope === 'one customer' || cell.workers === 2;
+    const hasUser = cell.scope.includes('customer') || cell.workers === 2;
     return { ...step, tenant, body: { items, ...(hasUser && { userId }) } };
   };
   const limited = arrivals('limited', perSecond * seconds, perSecond);
@@ -150,11 +152,7 @@ async function runCell(cell: Cell, seed: string) {
     promptShare: shareOf(others, ({ isDone, elapsedMs }) => isDone && elapsedMs < 5_000),
     healthyCancelled: others.filter(({ isDone }) => !isDone).length,
     cancelled: cancelled.length,
-    /** How many orders were cancelled without a 429 of their own in their last attempt. */
-    cancelledUnsent: cancelled.filter(
-      ({ atMs, elapsedMs, lastSentMs }) =>
-        (lastSentMs ?? -Infinity) < atMs + elapsedMs - STEP_TIMEOUT_MS,
-    ).length,
+    cancelledUnsent: cancelled.filter(({ wasSent }) => !wasSent).length,
     /** The calls per second that were served while orders came in. */
     servedRate:
       steps.filter(({ isDone, atMs, elapsedMs }) => isDone && atMs + elapsedMs < seconds * 1_000)

@@ -149,6 +149,42 @@ for (const isPayment of [true, false]) {
   });
 }
 
+describe('a service that recovers behind a window that counts rejected calls', () => {
+  it('is not kept over its limit by the calls that skip their turn', async () => {
+    const { steps } = await simulate({
+      deadlineMs: 30_000,
+      service() {
+        const mayCall = countingRejections(15, 10_000);
+        return () => performance.now() > 100_000 && mayCall();
+      },
+      steps: arrivals('order', 300, 1),
+    });
+
+    atMost(cancelled(steps), 30);
+    assert.ok(steps.every(({ wasSent }) => wasSent));
+  });
+});
+
+describe('a limit on one customer', () => {
+  it('delays no other while a fifth of all calls get 429', async () => {
+    const random = createRandom('1', 'share');
+    const limitedOnce = new Set(
+      arrivals('healthy', 40, 1).flatMap(({ key }) => (random.chance(0.2) ? key : [])),
+    );
+    const unlucky = new Set(limitedOnce);
+    const { steps } = await simulate({
+      service: () => (key) =>
+        isHealthy(key) ? !limitedOnce.delete(key) : performance.now() > 200_000,
+      steps: [
+        ...arrivals('limited', 200, 1).map((one) => ({ ...one, body: { userId: 'ada' } })),
+        ...arrivals('healthy', 40, 0.2).map((one) => ({ ...one, body: { userId: one.key } })),
+      ],
+    });
+
+    atMost(slowestHealthyMs(steps.filter(({ key }) => !unlucky.has(key))), AT_ONCE_MS);
+  });
+});
+
 describe('a limit on one tenant', () => {
   it('delays no other tenant while it also limits compensations', async () => {
     const ofBigTenant = (steps: readonly Step[], isCompensation: boolean) =>

@@ -13,7 +13,7 @@ import type { Body } from '../../src/platform/downstream/response.js';
 import type { Overflow } from '../../src/saga/model/index.js';
 
 const POLLS = 3;
-export const STEP_TIMEOUT_MS = 10_000;
+const STEP_TIMEOUT_MS = 10_000;
 const RETRY_AFTER_MS = 1_000;
 const STALLED_DEADLINES = { least: 2.4, most: 2.7 };
 
@@ -41,8 +41,7 @@ export interface Step {
 export interface EndedStep extends Step {
   readonly isDone: boolean;
   readonly elapsedMs: number;
-  /** When the service last got the step's call, if ever. */
-  readonly lastSentMs: number | undefined;
+  readonly wasSent: boolean;
 }
 
 export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -95,7 +94,7 @@ async function run(scenario: Scenario) {
   const queue = createTaskQueue<Worker>();
   const retried = new Set<string>();
   const stepsByKey = new Map(scenario.steps.map((step) => [step.key, step]));
-  const lastSentMs = new Map<string, number>();
+  const sent = new Set<string>();
   let rejections = 0;
 
   for (let n = 0; n < POLLS; n += 1) for (const worker of workers) void poll(worker);
@@ -106,7 +105,7 @@ async function run(scenario: Scenario) {
         ...step,
         isDone: await (step.isCompensation ? compensate : runStep)(step),
         elapsedMs: performance.now() - step.atMs,
-        lastSentMs: lastSentMs.get(step.key),
+        wasSent: sent.has(step.key),
       };
     }),
   );
@@ -159,17 +158,18 @@ async function run(scenario: Scenario) {
   async function attempt(worker: Worker, taskQueue: string, key: string, isCompensation = false) {
     await hop();
     const canOverflow = taskQueue === 'orders' && !isCompensation;
-    const { tenant = 'shop', body = {} } = stepsByKey.get(key)!;
+    const { tenant = 'shop', body = {}, atMs } = stepsByKey.get(key)!;
     const info = { taskQueue, attempt: 1, scheduleToCloseTimeoutMs: deadlineMs };
     const context = {
       signal,
       canOverflow,
+      waitedMs: performance.now() - atMs,
       timeoutMs: STEP_TIMEOUT_MS,
       retryDelayMs: () => undefined,
     };
     const send = async () => {
       await hop();
-      lastSentMs.set(key, performance.now());
+      sent.add(key);
       const isServed = await serve(key);
       if (!isServed) rejections += 1;
       return { status: isServed ? 201 : 429, retryAfterMs: RETRY_AFTER_MS } as never;

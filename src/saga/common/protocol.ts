@@ -109,6 +109,11 @@ export interface StepContext extends RunContext {
    */
   readonly canOverflow?: boolean;
   /**
+   * The time from the step's first activity to this one.
+   * @internal
+   */
+  readonly waitedMs?: number;
+  /**
    * True if the workflow starts the step over after a final `StepUnknown`, which marks an attempt that began late.
    * @internal
    */
@@ -180,6 +185,11 @@ export interface StepAttempt {
    * @internal
    */
   readonly canOverflow?: boolean | undefined;
+  /**
+   * The time from the step's first activity to this one.
+   * @internal
+   */
+  readonly waitedMs?: number | undefined;
 }
 
 /** The `ApplicationFailure` types that the library throws. */

@@ -145,7 +145,7 @@ function runStep(
         detailFields: findStep(saga.definition, step)?.details,
         stepState: stepState(),
         tenant: context.tenant,
-        ...(context.canOverflow && { canOverflow: true }),
+        ...(context.canOverflow && { canOverflow: true, waitedMs: context.waitedMs }),
       });
       if (!isPending(result) || context.canWait) return { result, isCalled };
       throw new Error('The result is pending, and this call cannot wait');

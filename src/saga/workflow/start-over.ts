@@ -79,7 +79,10 @@ export function scheduleStep(
     const begunMs = now();
     const canOverflow = overflowQueue === undefined;
     const options = canOverflow ? call.options : optionsIn(overflowQueue, call);
-    const placed = withContext({ ...call, options }, { canStartOver: canStartOver(), canOverflow });
+    const placed = withContext(
+      { ...call, options },
+      { canStartOver: canStartOver(), canOverflow, waitedMs: begunMs - firstMs },
+    );
     return schedule(placed, async ({ input }, error) => {
       const failed = { ...call, input };
       const overflow = overflowOf(error);
