@@ -5,11 +5,13 @@ import { DatabaseClient } from './client.js';
 /** All of our statements touch a handful of rows. A longer wait means a lock or a failing disk. */
 export const STATEMENT_TIMEOUT_MS = 10_000;
 
-/** Leaves a timeout alone that the URL has set. A stricter isolation would fail the loser of every race. */
+const setUnlessInUrl = (name: string, value: string | number): string =>
+  `(select set_config(name, '${value}', false) from pg_settings where name = '${name}' and source <> 'client')`;
+
+/** A stricter isolation would fail the loser of every race. JIT compilation takes longer than any of our statements. */
 const SET_SESSION = `
-  select set_config('default_transaction_isolation', 'read committed', false), (
-    select set_config(name, '${STATEMENT_TIMEOUT_MS}', false) from pg_settings
-    where name = 'statement_timeout' and source <> 'client')`;
+  select set_config('default_transaction_isolation', 'read committed', false),
+    ${setUnlessInUrl('statement_timeout', STATEMENT_TIMEOUT_MS)}, ${setUnlessInUrl('jit', 'off')}`;
 
 /**
  * A connection of the pool. On a session of its own, it prepares frequent statements and configures the session.

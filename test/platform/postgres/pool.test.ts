@@ -30,6 +30,19 @@ describe('a pool of connections', () => {
       onIdleError: () => undefined,
     });
 
+  for (const [search, jit] of [
+    ['', 'off'],
+    ['&options=-cjit%3Don', 'on'],
+  ] as const) {
+    it(`has JIT ${jit} if the URL ${search ? 'asks' : 'does not ask'} for it`, async () => {
+      const pool = poolOn(database.url + search);
+
+      const { rows } = await pool.query('show jit').finally(() => pool.end());
+
+      assert.deepEqual(rows, [{ jit }]);
+    });
+  }
+
   it('rejects callers at once when its queue is full, and serves the others', async () => {
     const pool = poolOn(database.url);
 
