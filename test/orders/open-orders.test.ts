@@ -3,8 +3,10 @@ import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
 import type { SagaStatus } from '../../src/saga/common/index.js';
 import type { SagaStore } from '../../src/saga/postgres/index.js';
+import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
+import { pagesRead, plansOf } from '../support/plans.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 
@@ -103,11 +105,56 @@ describe('the store of open orders', () => {
       await database.pool.query('vacuum analyze orders');
 
       // Count first, because taking changes the rows. The table has 1,250 pages.
-      const toCount = await pagesRead((pool) => createOrderReader(pool, LIMITS).countByStatus());
-      const toTake = await pagesRead((pool) => orderStore(pool).takeUntouched(20, 10));
+      const toCount = await pagesRead(database.pool, (pool) =>
+        createOrderReader(pool, LIMITS).countByStatus(),
+      );
+      const toTake = await pagesRead(database.pool, (pool) =>
+        orderStore(pool).takeUntouched(20, 10),
+      );
 
       assert.ok(toCount < 200, `${toCount} pages`);
       assert.ok(toTake < 600, `${toTake} pages, most of them to mark ten orders in each index`);
+    });
+  });
+
+  describe('after an ANALYZE that has seen no open order', () => {
+    const SCANS: Readonly<Record<string, (pool: pg.Pool) => Promise<unknown>>> = {
+      'the count by status': (pool) => createOrderReader(pool, LIMITS).countByStatus(),
+      'the count by attention': (pool) => createOrderReader(pool, LIMITS).countByAttention(),
+      'the planned steps': (pool) => createOrderReader(pool, LIMITS).plannedSteps(),
+      'a list': (pool) => createOrderLists(pool, LIMITS).page({ tenant: 'demo' }, undefined, 1),
+      'the reconciler': (pool) => orderStore(pool).takeUntouched(20, 1),
+      'the wait checks': (pool) => orderStore(pool).takeWaiting(45, 1),
+    };
+
+    /** A third and two thirds both round up. If their sum is above 1, Postgres estimates `not in` by their product. */
+    async function costsWith(count: number): Promise<Readonly<Record<string, number>>> {
+      await database.pool.query(`
+        truncate orders;
+        insert into orders (order_id, tenant, workflow_id, amount_minor, currency, items, payment_method, status,
+          decision, reason, updated_at)
+        select 'ORD-' || md5(n::text), 'demo', n, 1, 'JPY', to_jsonb(repeat('-', 1700)), 'pm_ok',
+          case n % 3 when 0 then 'cancelled' else 'confirmed' end, case n % 3 when 0 then 'undo' else 'keep' end,
+          case n % 3 when 0 then 'out-of-stock' end, now() - n * interval '1 hour'
+        from generate_series(1, ${count}) n;
+        analyze orders`);
+      const costs: Record<string, number> = {};
+      for (const [name, scan] of Object.entries(SCANS))
+        costs[name] = (await plansOf(database.pool, scan))[0]!['Total Cost'];
+      return costs;
+    }
+
+    it('plans no higher cost for six times the finished orders, which would switch JIT on', async () => {
+      await database.pool.query('alter table orders disable trigger user');
+      const young = await costsWith(1_500);
+      const old = await costsWith(9_000);
+      await database.pool.query('alter table orders enable trigger user');
+
+      assert.deepEqual(
+        Object.keys(SCANS).filter((name) => old[name]! > 1.2 * young[name]!),
+        [],
+        JSON.stringify({ young, old }),
+      );
     });
   });
 
@@ -123,28 +170,4 @@ describe('the store of open orders', () => {
       [status, count],
     );
   }
-
-  /** The number of pages that a method's statement reads, according to EXPLAIN. */
-  async function pagesRead(act: (pool: pg.Pool) => Promise<unknown>): Promise<number> {
-    let pages = NaN;
-    const explaining = {
-      query: async (statement: string, values?: unknown[]) => {
-        const { rows } = await database.pool.query<Explained>(
-          `explain (analyze, buffers, format json) ${statement}`,
-          values,
-        );
-        const plan = rows[0]?.['QUERY PLAN'][0]?.Plan;
-        pages = (plan?.['Shared Hit Blocks'] ?? NaN) + (plan?.['Shared Read Blocks'] ?? NaN);
-        return { rows: [] };
-      },
-    };
-    await act(explaining as unknown as pg.Pool);
-    return pages;
-  }
 });
-
-interface Explained {
-  readonly 'QUERY PLAN': readonly {
-    readonly Plan: Readonly<Record<'Shared Hit Blocks' | 'Shared Read Blocks', number>>;
-  }[];
-}

@@ -22,8 +22,13 @@ const DEADLINES_PER_STEP = 3;
 /** An order of the first release has no stored plan. It charges and reserves. */
 const VERSION_1_STEPS = 2;
 
-/** The condition of the indexes `orders_open` and `order_refunds_open`. */
-const isOpen = (row: string): string => `${row}.status not in ('confirmed', 'cancelled')`;
+/**
+ * If ANALYZE has sampled no open row, Postgres can estimate the `not in` of `orders_open` at a quarter of the table.
+ * These two parts match `orders_status_created` and `orders_attention_created` too, whose estimates are right.
+ * One list of all three would match neither, and Postgres would read all of `orders_tenant_status_created`.
+ */
+export const isOpen = (row: string): string =>
+  `(${row}.status in ('processing', 'compensating') or ${row}.status = 'needs_attention')`;
 
 const WAITING_STEP = `'$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`;
 

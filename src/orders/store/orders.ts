@@ -3,7 +3,14 @@ import type { Attention } from '../../domain/attention.js';
 import type { Limits, SagaStatus } from '../../saga/model/index.js';
 import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
-import { attentionCases, interval, isWaitingRow, MONEY_KEPT, orderWaitMs } from './attention.js';
+import {
+  attentionCases,
+  interval,
+  isOpen,
+  isWaitingRow,
+  MONEY_KEPT,
+  orderWaitMs,
+} from './attention.js';
 import { orderColumns, REQUEST_COLUMNS, toOrderRequest, toOrderRow } from './order-rows.js';
 import type { OrderRequest, OrderRow } from './order-rows.js';
 import { NEVER_DUE } from './payments.js';
@@ -71,7 +78,7 @@ export async function readOrderRequest(
 }
 
 const PLANNED_STEPS = `
-  select distinct unnest(plan) as step from orders where status not in ('confirmed', 'cancelled') order by 1`;
+  select distinct unnest(plan) as step from orders o where ${isOpen('o')} order by 1`;
 
 const UNREADABLE = `
   select distinct order_id as id from payment_reads d join orders o using (order_id)
@@ -106,12 +113,12 @@ const countByStatus = (limits: Limits): string => `
   select status, currency, count(*)::int as orders,
     (coalesce(sum(amount_minor), 0) + case when count(amount_minor) = count(*) then 0 else (
       select sum(amount_minor_64) from orders large
-      where large.status not in ('confirmed', 'cancelled') and large.amount_minor is null
+      where ${isOpen('large')} and large.amount_minor is null
         and large.status = o.status and large.currency = o.currency
     ) end)::float8 as "amountMinor",
     extract(epoch from now() - case status
       when 'processing' then least((${processingSince(limits)}), now())
       when 'compensating' then (select min(c.updated_at) from orders c where c.status = 'compensating')
       else min(created_at) end)::float8 as "oldestSeconds"
-  from orders o where status not in ('confirmed', 'cancelled')
+  from orders o where ${isOpen('o')}
   group by status, currency`;

@@ -4,6 +4,13 @@ import { IS_FAILING, IS_WAITING, waitStatements } from './waits.js';
 
 const STATE = 'o.status, o.decision, o.reason, o.steps, o.step_notes as "stepNotes"';
 
+/**
+ * The two halves of the index of open sagas. If ANALYZE has sampled no open saga, Postgres can estimate `not in` at a quarter
+ * of the table. A constant limit keeps the first half cheap. The second has none, so it names its status.
+ */
+const IS_RUNNING = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is false`;
+const IS_STUCK = `status = 'needs_attention' and (status = 'needs_attention') is true`;
+
 export type Statements = ReturnType<typeof statementsFor>;
 
 /** The SQL for one saga table. Every statement on a single saga checks the tenant. */
@@ -31,9 +38,9 @@ export function statementsFor(table: SagaTable<unknown>) {
    * recent check since their last change. A failing one is checked in each round, so that its note stays current.
    * A timestamp in the future counts as old: the clock was ahead when it was written.
    */
-  const untouched = (needsAttention: boolean, checkedSeconds: string, limit: string): string => `
+  const untouched = (half: string, checkedSeconds: string, limit: string): string => `
     select tenant, ${id} from ${name}
-    where ${only} and status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is ${needsAttention}
+    where ${only} and ${half}
       and not ($4 and ${IS_WAITING}) and updated_at not between now() - make_interval(secs => $1::integer) and now()
       and (checked_at is null or checked_at < updated_at or ${IS_FAILING}
         or checked_at not between now() - make_interval(secs => ${checkedSeconds}::integer) and now())
@@ -171,8 +178,8 @@ export function statementsFor(table: SagaTable<unknown>) {
 
     /** Sagas that wait for an operator get a tenth of the batch, and whatever the others leave free. */
     takeUntouched: `
-      with others as (${untouched(false, '$1', '$3::integer - $3 / 10')}),
-      waiting as (${untouched(true, '$2', '$3 - (select count(*) from others)')}),
+      with others as (${untouched(IS_RUNNING, '$1', '$3::integer - $3 / 10')}),
+      waiting as (${untouched(IS_STUCK, '$2', '$3 - (select count(*) from others)')}),
       o as (
         update ${name} t set checked_at = now() from (table others union all table waiting) as taken
         where t.tenant = taken.tenant and t.${id} = taken.${id}

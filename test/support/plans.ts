@@ -1,0 +1,36 @@
+import type pg from 'pg';
+
+/** The top node of EXPLAIN's JSON. Its figures include those of all others. */
+export interface Plan {
+  readonly 'Total Cost': number;
+  readonly 'Shared Hit Blocks': number;
+  readonly 'Shared Read Blocks': number;
+}
+
+/** Runs each statement of `act` under EXPLAIN ANALYZE. `act` itself gets no rows. */
+export async function plansOf(
+  pool: pg.Pool,
+  act: (pool: pg.Pool) => Promise<unknown>,
+): Promise<readonly Plan[]> {
+  const plans: Plan[] = [];
+  const query = async (statement: string | pg.QueryConfig, values?: unknown[]) => {
+    const config = typeof statement === 'string' ? { text: statement, values } : statement;
+    const { rows } = await pool.query<{ 'QUERY PLAN': [{ Plan: Plan }] }>(
+      `explain (analyze, buffers, format json) ${config.text}`,
+      config.values,
+    );
+    plans.push(rows[0]!['QUERY PLAN'][0].Plan);
+    return { rows: [] };
+  };
+  await act({ query } as unknown as pg.Pool);
+  return plans;
+}
+
+/** The number of pages that the statements of `act` read. */
+export async function pagesRead(
+  pool: pg.Pool,
+  act: (pool: pg.Pool) => Promise<unknown>,
+): Promise<number> {
+  const plans = await plansOf(pool, act);
+  return plans.reduce((sum, one) => sum + one['Shared Hit Blocks'] + one['Shared Read Blocks'], 0);
+}
