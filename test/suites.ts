@@ -100,6 +100,7 @@ const SUITES = {
       'api/server',
       'api/shared-namespace',
       'api/staff-tokens',
+      'orders/periods',
       'orders/search',
       'orders/tenants',
       'webhooks/dispatcher',

@@ -49,7 +49,7 @@ export function createOrderPeriods(pool: pg.Pool, limits: Limits) {
     /** The orders of all tenants whose money an operator has resolved since that time, oldest first. */
     async resolvedSince(from: Date): Promise<OrderRow[]> {
       const sql = `select ${orderColumns(limits)} from orders o where o.order_id = any(array(${RESOLVED})) order by o.order_id`;
-      return (await pool.query<Columns>(sql, [from, null])).rows.map(toOrderRow);
+      return (await pool.query<Columns>(sql, [from, 'infinity'])).rows.map(toOrderRow);
     },
 
     /** How far the workers have followed the change feed, and the payments that they have yet to read. */
@@ -76,37 +76,48 @@ const OF_TENANT = 'from orders where ($3::text is null or tenant = $3)';
 
 const PLACED = `${OF_TENANT} and created_at >= $1 and created_at < $2`;
 
-const inPeriod = (time: string): string => `(${time})::timestamptz <@ tstzrange($1, $2)`;
+const inPeriod = (time: string): string =>
+  `((${time})::timestamptz >= $1 and (${time})::timestamptz < $2)`;
 
-/** Only their orders can have `settled_refunds`, which has no index. */
+/**
+ * The orders that may have a resolve, or a change at the provider, of the period inside their JSON. The IDs are an
+ * array, so that Postgres reads these rows by their key whatever it estimates.
+ */
+const isCandidate = (isResolve: boolean): string => `order_id = any(array(
+  select order_id from order_money_times where is_resolve = ${isResolve} and ${inPeriod('at')}))`;
+
+const CHANGED_PAYMENTS = `(select * from order_payments where ${isCandidate(false)}) as changed`;
+const SETTLED_PAYMENTS = `(select * from order_payments where ${isCandidate(true)}) as payment`;
+
+/** Only their orders can have `settled_refunds`. */
 const FAILED_REFUNDS = `
-  select order_id from order_refunds where status = 'cancelled' or failed_later_at is not null
+  select order_id from order_refunds where ${isCandidate(true)} and (status = 'cancelled' or failed_later_at is not null)
   union
-  select order_id from order_payments where view @> '{"providerRefunds": [{"status": "failed"}]}'`;
+  select order_id from ${SETTLED_PAYMENTS} where view @> '{"providerRefunds": [{"status": "failed"}]}'`;
 
 const RESOLVED = `
-  select coalesce(r.order_id, a.saga_id) from operator_actions a left join order_refunds r on r.refund_id = a.saga_id
+  select coalesce((select order_id from order_refunds where refund_id = a.saga_id), a.saga_id) from operator_actions a
   where a.action = 'resolve' and a.step in ('payment', 'refund') and ${inPeriod('a.at')}
   union
-  select order_id from order_payments, jsonb_array_elements(settlements) as settled where ${inPeriod(`settled ->> 'at'`)}
+  select order_id from ${SETTLED_PAYMENTS}, jsonb_array_elements(settlements) as settled where ${inPeriod(`settled ->> 'at'`)}
   union
   select order_id from (${FAILED_REFUNDS}) as failed,
     jsonb_array_elements((select settled_refunds from orders o where o.order_id = failed.order_id)) as settled
   where ${inPeriod(`settled ->> 'at'`)}`;
 
-const CHANGED = `${OF_TENANT} and created_at < $1 and order_id in (
+const CHANGED = `${OF_TENANT} and created_at < $1 and order_id = any(array(
   select order_id from order_refunds where ${inPeriod('created_at')} or ${inPeriod('failed_later_at')}
   union
-  select order_id from order_payments, jsonb_array_elements(view -> 'providerRefunds') as refund
+  select order_id from ${CHANGED_PAYMENTS}, jsonb_array_elements(view -> 'providerRefunds') as refund
   where ${inPeriod(`refund ->> 'createdAt'`)} or ${inPeriod(`seen_at ->> concat(refund ->> 'id', ':failed')`)}
   union
-  select order_id from order_payments, unnest(dispute_changed_at) as changed_at where ${inPeriod('changed_at')}
+  select order_id from ${CHANGED_PAYMENTS}, unnest(dispute_changed_at) as changed_at where ${inPeriod('changed_at')}
   union
   ${RESOLVED}
   union
   select order_id from payment_reads where due_at = ${NEVER_DUE} and ${inPeriod('created_at')}
   union
-  select unnest($4::text[]))`;
+  select unnest($4::text[])))`;
 
 const COUNT = `select ((select count(*) ${PLACED}) + (select count(*) ${CHANGED}))::int as count`;
 
