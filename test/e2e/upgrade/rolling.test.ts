@@ -12,6 +12,8 @@ import { apiClient, probe } from '../../support/wire.js';
 import { assertOneOrderPerKey, assertOperatorActions } from './mixed-builds.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { lacksChanges, scenariosOf, settingsOf } from './scenarios.js';
+import { assertAuditFinds, stageDashboardRefund } from './staged-audit.js';
+import type { DashboardRefund } from './staged-audit.js';
 import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
 import type { StagedMoney } from './staged-money.js';
 import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
@@ -43,6 +45,7 @@ for (const release of RELEASES) {
     let money: StagedMoney;
     let webhooks: StagedWebhooks | undefined;
     let shop: Shop;
+    const dashboardRefunds: DashboardRefund[] = [];
     let newServices: { PAYMENT_URL: string; INVENTORY_URL: string };
 
     const cli = (...args: string[]) =>
@@ -68,6 +71,7 @@ for (const release of RELEASES) {
       refunds = await stageRefunds(old, release);
       money = await stageMoney(old, release);
       await shop.stage(old);
+      await refundInDashboard(old);
     });
     after(async () => {
       webhooks?.close();
@@ -79,6 +83,7 @@ for (const release of RELEASES) {
       underLoad(old, async () => {
         await old.migrate();
         await assertWorks(old);
+        await refundInDashboard(old);
       }));
 
     it('runs old and new APIs over an old worker', () =>
@@ -137,6 +142,15 @@ for (const release of RELEASES) {
         await assertWorks(upgraded);
       }));
 
+    if (!lacksChanges(release)) {
+      it('audits what the old release stored before and after the migration, and what the new one stores', async () => {
+        await refundInDashboard(upgraded);
+
+        assert.equal(dashboardRefunds.length, 3);
+        await assertAuditFinds(dashboardRefunds, cli);
+      });
+    }
+
     if (release.level >= 3 && needsSwitch) {
       it('switches without a changed setting', () =>
         underLoad(upgraded, async () => {
@@ -191,6 +205,10 @@ for (const release of RELEASES) {
       const program = await old.another(role, { env });
       await program.start();
       return program.url;
+    }
+
+    async function refundInDashboard(system: System): Promise<void> {
+      if (!lacksChanges(release)) dashboardRefunds.push(await stageDashboardRefund(system));
     }
 
     async function assertWorks(...apis: readonly Rig[]): Promise<void> {
