@@ -40,7 +40,7 @@ export function sizingSection(rows: readonly Row[]): string {
         ...PARTS.map((part) =>
           line(`${PART_NAMES[part]} cores`, ({ cpuMs }) => cpuMs(part) / 1_000),
         ),
-        line('Disk MB/s', ({ writtenKb }) => writtenKb / 1_024),
+        line('Disk writes, MB/s', ({ writtenKb }) => writtenKb / 1_024),
         line('Actions/s', ({ actions }) => actions),
       ],
     ),

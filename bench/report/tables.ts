@@ -44,7 +44,8 @@ export function resultsSection({ meta, failures, rows }: Results): string {
     latencyTable(rows),
     paragraph(
       `Throughput is by payment delay, with ${MANY} orders or ${REPLAYS.inFlight} replays in flight.`,
-      `Downstream calls, Temporal actions, CPU and disk writes are per order at ${number(COSTS.delayMs)} ms. Memory is the peak:`,
+      `Downstream calls, Temporal actions, CPU and disk writes are per order at ${number(COSTS.delayMs)} ms.`,
+      'Writes include logs and overwritten pages, so see [Sizing](#sizing) for what stays on disk. Memory is the peak:',
     ),
     costTable(rows),
     paragraph(
@@ -75,7 +76,7 @@ function latency(rows: readonly Row[], system: SystemName, phase: Phase): string
 
 function shopTable(rows: readonly Row[]): string {
   return table(
-    ['Shop', 'p50/p99 ms', 'Orders/s', 'Calls', 'Actions', 'CPU ms', 'Disk kB'],
+    ['Shop', 'p50/p99 ms', 'Orders/s', 'Calls', 'Actions', 'CPU ms', 'Written kB'],
     OURS.map(([system, name]) => [
       name,
       latency(rows, system, shop(FEW)),
@@ -113,7 +114,7 @@ function costTable(rows: readonly Row[]): string {
       'Calls',
       'Actions',
       'CPU ms',
-      'Disk kB',
+      'Written kB',
       'Memory MB',
     ],
     SHOWN.map(([system, name]) => [name, ...cells(system).map(number)]),

@@ -58,7 +58,7 @@ describe("the benchmark's report:", () => {
     ]).replaceAll('\n', ' ');
 
     assert.match(text, /Postgres cores \| 0\.4\/– \| 4\/– \| 40\/– /);
-    assert.match(text, /Disk MB\/s \| 5\/– \| 50\/– \| 500\/– /);
+    assert.match(text, /Disk writes, MB\/s \| 5\/– \| 50\/– \| 500\/– /);
     assert.match(text, /bottleneck is Postgres CPU: in regular mode, one core serves 25 orders/);
     assert.match(text, /allows 100 orders\/s, or 125 in local mode/);
   });
