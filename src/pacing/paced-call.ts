@@ -9,8 +9,8 @@
  *    turn and which goes first. `rate-limiter.ts` gives out the turns, by what the service has recently served.
  * 4. `callInTurn`, below, sends the call again, with a turn for each further 429.
  * 5. After a deadline without a result, the step is back at 1. The `Overflow` says for how long the service has returned
- *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long.
- *    A call that was never sent goes out before that, without a turn.
+ *    only 429 (`streaks.ts`), and the workflow cancels the order once that is too long. A call that was never sent goes out
+ *    before that, without a turn.
  *
  * A call that cannot queue, such as a compensation, stays in the main queue. It gets the next turn, and Temporal retries it.
  */

@@ -30,8 +30,8 @@ const TUNING = {
 const YIELD_MS = 2_000;
 
 /**
- * Once the first calls of this many customers have had a 429, and no call was served for `afterMs`, first calls yield for `yieldMs`. They
- * alone could keep a service over a limit that also counts rejected calls.
+ * Once the first calls of this many customers have had a 429, and no call was served for `afterMs`, first calls yield
+ * for `yieldMs`. They alone could keep a service over a limit that also counts rejected calls.
  */
 const UNSERVED = { customers: 5, afterMs: 2_000, yieldMs: 20_000 };
 
