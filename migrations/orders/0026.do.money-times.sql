@@ -28,6 +28,20 @@ create table order_money_times (
   primary key (is_resolve, at, order_id)
 );
 
+-- A role that does not own the tables must be able to write its payments, whose trigger writes here.
+do $$
+declare
+  granted record;
+begin
+  for granted in
+    select privilege_type, case grantee when 0 then 'public' else grantee::regrole::text end as grantee
+    from pg_class, aclexplode(relacl) where oid = 'order_payments'::regclass
+  loop
+    execute format('grant %s on order_money_times to %s', granted.privilege_type, granted.grantee);
+  end loop;
+end
+$$;
+
 -- The times at a path in a document. It skips a year that Postgres cannot read, so that a provider's error blocks no write.
 create function money_times_at(document jsonb, path jsonpath) returns setof timestamptz language sql stable as $$
   select iso::timestamptz from jsonb_array_elements_text(jsonb_path_query_array(document, path)) as iso

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { createOrderPeriods } from '../../src/orders/store/order-periods.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
@@ -58,6 +59,25 @@ describe('the orders of a period', () => {
     }
 
     assert.ok(found.size > 150, `${found.size} orders had a change`);
+  });
+
+  it('include what a role writes that got its grants before the migration', async () => {
+    const { pool } = database;
+    const role = `shop_${randomUUID().slice(0, 8)}`;
+    await downgrade(pool);
+    await pool.query(
+      `create role ${role}; grant usage on schema public to ${role}; grant all on all tables in schema public to ${role}`,
+    );
+    await addOrders(pool, 1, 20);
+    await migrate('orders', database.url);
+
+    const times = await inTransaction(pool, async (tx) => {
+      await tx.query(`set local role ${role}`);
+      await tx.query(`update orders set settled_refunds = '[{"at": "2020-01-02T00:00:00Z"}]'`);
+      return (await tx.query('select from order_money_times')).rowCount;
+    });
+
+    assert.equal(times, 20);
   });
 
   it('cost the same in a shop with six times the history', async () => {
