@@ -15,6 +15,7 @@ import { addStartupRoute } from '../platform/http/startup-route.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
 import type { DatabaseName } from '../platform/postgres/migrate.js';
 import { checkDatabase, createStartupCheck } from '../platform/postgres/startup.js';
+import { within } from '../util/within.js';
 import { createCallLog } from './call-log.js';
 import { createFaults, FaultList } from './faults.js';
 import type { Faults } from './faults.js';
@@ -114,12 +115,15 @@ function requireToken(app: HttpApp, token: string, browserRoutes: readonly strin
   });
 }
 
+/** `doctor` and the probes of Compose and the chart give up after 5 s, as does a new connection. */
+const READY_TIMEOUT_MS = 4_000;
+
 function addProbes(app: HttpApp, { pool, logger }: ServiceDeps, database: DatabaseName): void {
   app.get('/healthz', () => ({ status: 'ok' }));
   addStartupRoute(app, createStartupCheck(pool, database, logger));
   app.get('/readyz', async () => {
     try {
-      await checkDatabase(pool, database);
+      await within(READY_TIMEOUT_MS, checkDatabase(pool, database));
     } catch (error) {
       throw unavailable('store-unavailable', error);
     }

@@ -135,6 +135,22 @@ for (const [name, build] of [
     });
   });
 
+  describe(`${name} service whose database stays silent`, () => {
+    it('says that it is not ready, without waiting for a connection', async () => {
+      const pool = { query: () => new Promise(() => {}) } as never;
+      const app = build({
+        logger: pino({ level: 'silent' }),
+        pool,
+        token: undefined,
+        faults: false,
+      });
+
+      assert.equal((await app.inject('/readyz')).statusCode, 503);
+
+      await app.close();
+    });
+  });
+
   describe(`${name} service whose database is read-only`, () => {
     it('is not ready, and recovers with the first call once it is writable', async () => {
       const database = await createDatabase(name);
