@@ -1,7 +1,7 @@
 import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
-import { followUrlFile } from './postgres/url-files.js';
+import { followInheritedFiles, followUrlFile } from './postgres/url-files.js';
 import { readConfig } from './read-config.js';
 import { fileFormOf, readSecretFile } from './secret-files.js';
 import { SETTINGS, usedByProcess } from './settings/index.js';
@@ -41,6 +41,7 @@ export const isFromFile = (value: string | undefined): boolean => secretsFromFil
  * environment. One that fails stays, and `parseConfig` reports it if the secret is used.
  */
 export function loadSecretFiles(): void {
+  followInheritedFiles(process.env);
   for (const { name } of SETTINGS) {
     const found = readSecretFile(process.env, name);
     if (found === undefined || 'problem' in found) continue;

@@ -25,7 +25,7 @@ export const isSecret = (name: string): boolean => SECRET.test(name);
 export const fileFormOf = (name: string): string => `${name}_FILE`;
 
 /** A problem begins with the variable's name, and never repeats a secret. */
-type Found = { readonly value: string } | { readonly problem: string };
+export type Found = { readonly value: string } | { readonly problem: string };
 
 /** @returns undefined unless the variable is a secret and its `_FILE` form is set. */
 export function readSecretFile(

@@ -96,4 +96,15 @@ describe('a stack whose database login is rotated as the manual says', () => {
       assert.doesNotMatch(await stack.log(name), /hunter/);
     }
   });
+
+  it('follows the files in a worker that has started while they were half written', async () => {
+    await issue('shop_a', 'hunter-1');
+    for (const path of Object.values(files)) writeFileSync(path, 'postgres://shop_b:hunter');
+    await stack.kill('worker');
+
+    await issue('shop_a', 'hunter-5');
+
+    await database.pool.query(`${disconnect('shop_a')} and application_name like '%worker%'`);
+    assert.equal((await stack.post(ORDER)).status, 201);
+  });
 });

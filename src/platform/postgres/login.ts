@@ -18,7 +18,8 @@ export function withLoginOf(url: string, other: string): string {
   return `${scheme}${login}${place}${parameters.length > 0 ? '?' : ''}${parameters.join('&')}`;
 }
 
-export const withoutLogin = (url: string): string => withLoginOf(url, 'postgres://');
+export const isSameServer = (url: string, other: string): boolean =>
+  new URL(url).host === new URL(other).host;
 
 /** Whether a text is a database URL that has a user, a password and a database if `model` has them. */
 export function isWholeUrl(text: string, model: string): boolean {

@@ -2,7 +2,8 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileFormOf, readSecretFile } from '../secret-files.js';
-import { isWholeUrl, withLoginOf, withoutLogin } from './login.js';
+import type { Found } from '../secret-files.js';
+import { isSameServer, isWholeUrl, withLoginOf } from './login.js';
 
 export type UrlVariable = 'DATABASE_URL' | 'PAYMENT_DATABASE_URL' | 'INVENTORY_DATABASE_URL';
 
@@ -18,6 +19,9 @@ interface UrlFile {
 
 /** The files by variable, because two variables may start with the same URL and change apart. */
 const files = new Map<string, UrlFile>();
+
+/** The private variable in which the launcher names the files for its children. */
+const INHERITED = 'ORDER_SAGA_INHERITED_URL_FILES';
 
 /** These paths name another file in each process. */
 const DESCRIPTOR = /^\/(?:dev\/(?:fd\/|stdin$)|proc\/self\/)/;
@@ -36,37 +40,41 @@ export function currentUrl(variable: UrlVariable, url: string): string {
   return withLoginOf(url, file.lastUrl);
 }
 
-/**
- * Lets a child process follow the files too. It gets a plain URL if the file would keep it from starting, or would send
- * it to another database than the other children.
- */
+/** Lets a child process follow the files too. Their `_FILE` form would keep it from starting while one is half written. */
 export function withUrlFiles(env: Readonly<Record<string, string>>): Record<string, string> {
-  const result = { ...env };
-  for (const [variable, file] of files) {
-    readAgain(variable, file);
-    const isSameDatabase = withoutLogin(file.lastUrl) === withoutLogin(file.firstUrl);
-    if (file.problem === undefined && isSameDatabase) {
-      result[fileFormOf(variable)] = file.path;
-      Reflect.deleteProperty(result, variable);
-    } else result[variable] = withLoginOf(file.firstUrl, file.lastUrl);
-  }
-  return result;
+  const paths = [...files].map(([variable, { path }]) => [variable, path]);
+  return paths.length === 0 ? env : { ...env, [INHERITED]: JSON.stringify(paths) };
 }
 
-/** Keeps the last good content if the file is missing or half written, and warns once. */
+/** Follows the files that `withUrlFiles` has named in this process's environment. */
+export function followInheritedFiles(env: Readonly<Record<string, string | undefined>>): void {
+  for (const [variable, path] of JSON.parse(env[INHERITED] ?? '[]') as [string, string][]) {
+    const url = env[variable];
+    if (url !== undefined) files.set(variable, { path, firstUrl: url, lastUrl: url });
+  }
+}
+
+/** Keeps the last good content if the file has no login for this server, and warns once. */
 function readAgain(variable: string, file: UrlFile): void {
-  const fileForm = fileFormOf(variable);
-  const found = readSecretFile({ [fileForm]: file.path }, variable);
-  if (found !== undefined && 'value' in found && isWholeUrl(found.value, file.firstUrl)) {
+  const found = urlIn(variable, file);
+  if ('value' in found) {
     file.lastUrl = found.value;
     delete file.problem;
     return;
   }
-  const problem =
-    found !== undefined && 'problem' in found
-      ? found.problem
-      : `The file that ${fileForm} names has no whole URL with a user, a password and a database.`;
-  if (problem !== file.problem)
-    process.emitWarning(`${problem} The last good user and password stay in use.`);
-  file.problem = problem;
+  if (found.problem !== file.problem)
+    process.emitWarning(`${found.problem} The last good user and password stay in use.`);
+  file.problem = found.problem;
+}
+
+function urlIn(variable: string, { path, firstUrl }: UrlFile): Found {
+  const fileForm = fileFormOf(variable);
+  const found = readSecretFile({ [fileForm]: path }, variable) ?? { value: '' };
+  if ('problem' in found) return found;
+  const flawed = (flaw: string): Found => ({ problem: `The file that ${fileForm} names ${flaw}.` });
+  if (!isWholeUrl(found.value, firstUrl))
+    return flawed('has no whole URL with a user, a password and a database');
+  return isSameServer(found.value, firstUrl)
+    ? found
+    : flawed('is for another server, which needs a restart');
 }

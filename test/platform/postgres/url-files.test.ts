@@ -20,10 +20,12 @@ describe('a database URL in a file', () => {
   before(() => void process.removeAllListeners('warning'));
   after(() => printers.forEach((print) => process.on('warning', print)));
 
+  /** The module remembers files for the whole process, so each test gets its own copy. */
+  const newCopy = async () =>
+    (await import(`../../../src/platform/postgres/url-files.js?${(copies += 1)}`)) as typeof files;
+
   beforeEach(async () => {
-    // Each test gets its own copy of the module, which remembers files for the whole process.
-    const copy = `../../../src/platform/postgres/url-files.js?${(copies += 1)}`;
-    files = (await import(copy)) as typeof files;
+    files = await newCopy();
     folder = temporaryFolder('url');
     path = join(folder, 'url');
     writeFileSync(path, FIRST);
@@ -43,16 +45,16 @@ describe('a database URL in a file', () => {
 
   it('gives a new connection only the file’s user and password', () => {
     assert.equal(
-      urlAfter('postgresql://b:new@other/payment?host=other&sslmode=disable\n'),
+      urlAfter('postgresql://b:new@db:5433/payment?host=other&sslmode=disable\n'),
       'postgres://b:new@db:5433/orders?application_name=shop',
     );
   });
 
   for (const url of [
-    'postgres://b%40shop:p%2Fw%23@db/orders',
-    'postgres://b:p@ss:w@db/orders',
-    'postgres://b:50%^x@db/orders',
-    'postgres://db/orders?user=b&password=p%26w',
+    'postgres://b%40shop:p%2Fw%23@db:5433/orders',
+    'postgres://b:p@ss:w@db:5433/orders',
+    'postgres://b:50%^x@db:5433/orders',
+    'postgres://db:5433/orders?user=b&password=p%26w',
   ]) {
     it(`has the login that a restart would read from ${url}`, () => {
       assert.deepEqual(loginOf(urlAfter(url)), loginOf(url));
@@ -101,15 +103,19 @@ describe('a database URL in a file', () => {
     assert.equal(files.currentUrl('PAYMENT_DATABASE_URL', FIRST), FIRST);
   });
 
-  it('reaches a child process as a file only while that names the same database', () => {
-    const envAfter = (content: string) => {
-      writeFileSync(path, content);
-      return files.withUrlFiles({ DATABASE_URL: FIRST });
-    };
-    const rotated = FIRST.replace('a:old', 'b:new');
+  it('keeps the login if the file names another server', () => {
+    assert.equal(urlAfter('postgres://b:new@other:5433/orders'), FIRST);
+  });
 
-    assert.deepEqual(envAfter(rotated), { DATABASE_URL_FILE: path });
-    assert.deepEqual(envAfter(''), { DATABASE_URL: rotated });
-    assert.deepEqual(envAfter(rotated.replace('orders', 'other')), { DATABASE_URL: rotated });
+  it('is followed by a child process that has started while it was half written', async () => {
+    writeFileSync(path, 'postgres://b:n');
+    const env = files.withUrlFiles({ DATABASE_URL: FIRST });
+    files = await newCopy();
+
+    files.followInheritedFiles(env);
+
+    assert.equal(current(), FIRST);
+    const rotated = FIRST.replace('a:old', 'b:new');
+    assert.equal(urlAfter(rotated), rotated);
   });
 });
