@@ -205,8 +205,8 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
     edits: [
       {
         file: 'src/saga/postgres/statements.ts',
-        find: 'or coalesce(o.decision <> (select choice from wanted), false) as kept,',
-        replace: 'and o.decision = (select choice from wanted) as kept,',
+        find: 'or coalesce(o.decision <> (select choice from wanted), false) as is_unchanged,',
+        replace: 'and o.decision = (select choice from wanted) as is_unchanged,',
       },
       {
         file: 'src/saga/postgres/statements.ts',

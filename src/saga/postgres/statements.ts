@@ -122,25 +122,25 @@ export function statementsFor(table: SagaTable<unknown>) {
       wanted as (
         select case $7 when 'confirmed' then 'keep' else 'undo' end as choice,
           $15 and $7 = 'confirmed' and exists (
-            select from claim where resource_id <> $2 and status = 'completed' and expires_at > now()) as is_unheard
+            select from claim where resource_id <> $2 and status = 'completed' and expires_at > now()) as key_is_taken
       ),
       ended as (
         ${insertRow(1, {
           steps: '$5',
-          status: `case when is_unheard then 'compensating' else $7 end`,
-          decision: `case when is_unheard then 'undo' else choice end`,
-          reason: 'case when is_unheard then $16 else $6 end',
+          status: `case when key_is_taken then 'compensating' else $7 end`,
+          decision: `case when key_is_taken then 'undo' else choice end`,
+          reason: 'case when key_is_taken then $16 else $6 end',
         })} cross join wanted
         on conflict (${id}) do update set (decision, reason, status, steps, updated_at) = (
           select
             case when is_cancelled then 'undo' else coalesce(o.decision, excluded.decision) end,
-            case when is_cancelled then $16 when kept then o.reason else excluded.reason end,
-            case when is_cancelled then 'compensating' when kept then o.status else excluded.status end,
-            case when kept then o.steps else excluded.steps end,
-            case when kept then o.updated_at else now() end
+            case when is_cancelled then $16 when is_unchanged then o.reason else excluded.reason end,
+            case when is_cancelled then 'compensating' when is_unchanged then o.status else excluded.status end,
+            case when is_unchanged then o.steps else excluded.steps end,
+            case when is_unchanged then o.updated_at else now() end
           from (select
             o.status in ('confirmed', 'cancelled')
-              or coalesce(o.decision <> (select choice from wanted), false) as kept,
+              or coalesce(o.decision <> (select choice from wanted), false) as is_unchanged,
             $15 and excluded.decision = 'keep' and o.decision is null and o.cancel_requested_at is not null
               as is_cancelled) as found
         )

@@ -255,7 +255,7 @@ describe('guarantee: no order stays half done', () => {
     await whileRowIsLocked(stack.ordersPool, orderId, async () => {
       await service.faults([]);
       await service.release();
-      await until(async () => (await waiters('is_unheard')) > 0);
+      await until(async () => (await waiters('key_is_taken')) > 0);
       await workflowOf(accepted).terminate('by an operator');
       // The client's retry starts the repair, whose decision waits for the lock behind the commit.
       await stack.post(ORDER, { key, headers: ASYNC });
