@@ -1,9 +1,6 @@
 /** Calls a downstream service, and turns its response into a result or a failure: rejected, or unknown and retried. */
 import { log } from '@temporalio/activity';
-import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
-import { formatMoney } from '../domain/money.js';
-import { partialCaptureIn } from '../domain/partial-capture.js';
 import { subjectsOf } from '../pacing/limit-scope.js';
 import { callAtPace } from '../pacing/paced-call.js';
 import type { PacedService } from '../pacing/paced-call.js';
@@ -21,7 +18,6 @@ import {
   isVoided,
   outcomeOf,
   rejectionOf,
-  summaryOf,
 } from '../platform/downstream/meaning.js';
 import type { Facts } from '../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../platform/downstream/response.js';
@@ -29,6 +25,8 @@ import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing
 import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
 import { reasonOf } from '../util/reason-of.js';
+import { describe, rejected, unexpected, unknownOutcome } from './call-failures.js';
+import type { NamedCall } from './call-failures.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {
@@ -36,17 +34,9 @@ export interface Keyed {
   readonly orderId: string;
 }
 
-/** The worker gives each service a limit. A service that a fork or a test has built by hand may have none. */
-type StepService = Service | PacedService;
-
-interface KeyedPost extends Pick<PacedCall, 'isCompensation'> {
-  readonly path: string;
-  /** The value of the `Idempotency-Key` header. */
-  readonly key: string;
+interface KeyedPost extends NamedCall, Pick<PacedCall, 'isCompensation'> {
   /** The body must be the same bytes on every attempt, or the service treats a retry as a different request. */
   readonly body: Body;
-  /** The call's name in messages. Default: the path. */
-  readonly label?: string;
   /** Stricter checks of declared details, by field name. */
   readonly flaws?: Readonly<Record<string, FlawOf>>;
 }
@@ -81,12 +71,12 @@ interface StepPost<Result> extends KeyedPost {
 
 /** Makes a forward call. It returns the step's `details`, and the fields of `result` or else the contract's facts. */
 export function postStep<Result extends object = Facts>(
-  service: StepService,
+  service: Service,
   attempt: StepAttempt,
   call: StepPost<Result> & SuccessCheck,
 ): Promise<NoInfer<Result> | Pending>;
 export async function postStep(
-  service: StepService,
+  service: Service,
   attempt: StepAttempt,
   call: StepPost<object> & SuccessCheck,
 ): Promise<object> {
@@ -127,14 +117,7 @@ export async function postStep(
   // The service has accepted this very request, so a wrong URL or a bad deploy is the likely cause.
   if (type === undefined && attempt.hasWaited) throw unknownOutcome(call, response, attempt);
   if (type === undefined) throw unexpected(FAILURES.stepRejected, call, response);
-  const message = describe(call, response);
-  throw ApplicationFailure.create({
-    type,
-    message,
-    details: [reported()],
-    nonRetryable: true,
-    category: 'BENIGN',
-  });
+  throw rejected(type, call, response, reported());
 }
 
 /** Rejects what would lose its value as a step's result, such as a list or a string. */
@@ -157,7 +140,7 @@ function flawOfSuccess(
 
 /** Makes a compensating call. @param call `outcome` is what the service returns if this call takes effect. */
 export async function postCompensation(
-  service: StepService,
+  service: Service,
   attempt: StepAttempt,
   call: KeyedPost & { readonly name: string; readonly outcome: string },
 ): Promise<Facts & { outcome: string }> {
@@ -189,7 +172,7 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
 }
 
 function post(
-  service: StepService,
+  service: Service,
   { path, label = path, key, body, isCompensation }: KeyedPost,
   attempt: StepAttempt,
 ): Promise<ServiceResponse> {
@@ -204,52 +187,10 @@ function post(
       });
       return response;
     });
-  if (!('limit' in service)) return send();
+  if (!hasLimit(service)) return send();
   const subjects = subjectsOf(tenant, body);
   return callAtPace(service, attempt, { key, subjects, isCompensation, label, send });
 }
 
-const describe = ({ path, label = path }: KeyedPost, response: ServiceResponse): string =>
-  `${label} returned ${summaryOf(response)}`;
-
-/**
- * Makes the failure that has Temporal retry the call under the same key, because it may have taken effect.
- *
- * @param flaw what is wrong with the body, if the status is 2xx.
- */
-function unknownOutcome(
-  call: KeyedPost,
-  response: ServiceResponse,
-  attempt: StepAttempt,
-  flaw = '',
-): Error {
-  const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
-  const why =
-    response.status < 300
-      ? ` with a body that does not confirm the call: ${flaw}`
-      : causeOf(response);
-  const capture = partialCaptureIn(response.body);
-  return ApplicationFailure.create({
-    type: response.status === 429 ? FAILURES.stepLimited : FAILURES.stepUnknown,
-    ...(capture && response.status === 503 && { details: [capture] }),
-    message: `${describe(call, response)}${why}`,
-    ...(nextRetryDelay !== undefined && { nextRetryDelay }),
-  });
-}
-
-/** Explains an error response, as in " (payment_unreadable: the provider has charged $20.00)". */
-function causeOf({ status, problem, body = {} }: ServiceResponse): string {
-  // A framework's own error may quote the order, so the message does not.
-  if (status >= 400 && status < 500 && status !== 429 && problem === undefined)
-    return '. "npx order-saga conformance" shows the body';
-  const { failureCode } = factsOf(body);
-  if (failureCode === undefined) return '';
-  const capture = partialCaptureIn(body);
-  if (capture === undefined) return ` (${failureCode})`;
-  return ` (${failureCode}: the provider has charged ${formatMoney(capture.amountCharged, capture.currency)})`;
-}
-
-function unexpected(type: string, call: KeyedPost, response: ServiceResponse): Error {
-  log.error(describe(call, response), { key: call.key, failure: type });
-  return ApplicationFailure.nonRetryable(describe(call, response), type);
-}
+/** The worker gives each service a limit. A service that a fork or a test has built by hand may have none. */
+const hasLimit = (service: Service): service is PacedService => 'limit' in service;
