@@ -47,6 +47,12 @@ export class Ledgers {
   }
 }
 
+/** The milliseconds from each charge since `since` to its refund. */
+export async function refundDelaysSince({ paymentUrl }: System, since: Date): Promise<number[]> {
+  const rows = await rowsOf<{ ms: number }>(paymentUrl, REFUND_DELAYS, [since]);
+  return rows.map(({ ms }) => ms);
+}
+
 interface Line {
   readonly id: string;
   readonly compensated: boolean;
@@ -80,6 +86,10 @@ export async function rowsOf<Row extends object>(
 const CHARGES = `
   select c.order_id as id, r.charge_key is not null as compensated
   from charges c left join refunds r using (charge_key) where c.kind = 'charge'`;
+
+const REFUND_DELAYS = `
+  select (extract(epoch from r.created_at - c.created_at) * 1000)::float8 as ms
+  from charges c join refunds r using (charge_key) where c.created_at >= $1`;
 
 const RESERVATIONS = `
   select c.order_id as id, r.reservation_key is not null as compensated

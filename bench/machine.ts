@@ -17,6 +17,7 @@ export async function describeMachine() {
       system: `${type()} ${release()}`,
     },
     versions: {
+      orderSaga: await versionOf('.'),
       node: process.versions.node,
       temporalCli: (await temporalCli(() => undefined)).version,
       temporalSdk: await versionOf('node_modules/@temporalio/worker'),

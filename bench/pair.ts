@@ -40,6 +40,7 @@ const FIGURES: Readonly<Record<string, (measure: Measure) => number | undefined>
   p50Ms: ({ p50Ms }) => p50Ms,
   p99Ms: ({ p99Ms }) => p99Ms,
   perSecond: ({ perSecond }) => perSecond,
+  refundMs: ({ refundMs }) => refundMs?.p50,
   cpuMs: ({ cpuMs }) => cpuMs,
   '  API and worker': ({ cpuMsByPart }) => cpuMsByPart && cpuMsByPart.api + cpuMsByPart.worker,
   '  Temporal': ({ cpuMsByPart }) => cpuMsByPart?.temporal,

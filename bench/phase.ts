@@ -2,7 +2,8 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actionsPer, readActions } from './actions.js';
 import type { Actions } from './actions.js';
-import { anOrder, formatSpeed, runClients } from './load.js';
+import { refundDelaysSince } from './ledgers.js';
+import { aFailingOrder, anOrder, formatSpeed, percentile, runClients } from './load.js';
 import type { LoadResult, OrderRequest, Speed } from './load.js';
 import { callsSince, setDelay } from './services.js';
 import { openShop } from './shop.js';
@@ -12,7 +13,7 @@ import { PARTS } from './systems/system.js';
 import type { Part, System } from './systems/system.js';
 import { usageOf, writtenBytes } from './usage.js';
 
-export const SCENARIOS = ['order', 'replay', 'shop'] as const;
+export const SCENARIOS = ['order', 'replay', 'shop', 'sold-out'] as const;
 
 export interface Phase {
   readonly scenario: (typeof SCENARIOS)[number];
@@ -37,6 +38,8 @@ export interface Measure extends Speed {
   readonly writtenKb?: number;
   /** The total of all processes, after the load. */
   readonly memoryMb: number;
+  /** From a sold-out order's charge to its refund, in the payment service's ledger. */
+  readonly refundMs?: { readonly p50: number; readonly p99: number };
 }
 
 export interface PhaseOptions {
@@ -84,7 +87,12 @@ async function measureLoad(
   const actionsBefore = metricsUrl === undefined ? {} : await readActions(metricsUrl);
   const before = await snapshot(system);
   const window = new SteadyWindow(inFlight, seconds);
-  const next = scenario === 'replay' ? inTurn(finished.orderRequests) : (shop?.next ?? anOrder);
+  const next = {
+    order: anOrder,
+    replay: inTurn(finished.orderRequests),
+    shop: shop?.next ?? anOrder,
+    'sold-out': aFailingOrder,
+  }[scenario];
   const load = await runClients(
     system,
     { inFlight, next, signal },
@@ -95,6 +103,7 @@ async function measureLoad(
     },
   );
   await shop?.untilDelivered(load, signal);
+  if (scenario === 'sold-out') await system.afterRefunds?.(signal);
   await settle(system);
   const after = await snapshot(system);
   if (scenario === 'replay') checkReplays(load, finished);
@@ -104,6 +113,7 @@ async function measureLoad(
       ? undefined
       : actionsPer(requests, actionsBefore, await readActions(metricsUrl));
   const partCpuMs = (part: Part): number => (after.parts[part] - before.parts[part]) / requests;
+  const refundDelays = scenario === 'sold-out' && (await refundDelaysSince(system, before.at));
   const measure = {
     ...window.speed(),
     requests,
@@ -127,15 +137,25 @@ async function measureLoad(
       writtenKb: (after.written - (before.written ?? 0)) / 1_024 / requests,
     }),
     memoryMb: after.memoryMb,
+    ...(refundDelays && {
+      refundMs: { p50: percentile(refundDelays, 0.5), p99: percentile(refundDelays, 0.99) },
+    }),
   };
   return { measure, load };
 }
 
-export const nameOf = ({ scenario, delayMs, inFlight }: Phase): string =>
-  `${{ order: `${delayMs} ms`, replay: 'replays', shop: `shop, ${delayMs} ms` }[scenario]}, ${inFlight} in flight`;
+export function nameOf({ scenario, delayMs, inFlight }: Phase): string {
+  const load = {
+    order: `${delayMs} ms`,
+    replay: 'replays',
+    shop: `shop, ${delayMs} ms`,
+    'sold-out': `sold out, ${delayMs} ms`,
+  }[scenario];
+  return `${load}, ${inFlight} in flight`;
+}
 
 export function summaryOf(measure: Measure): string {
-  const { calls, actions, cpuMs, writtenKb, memoryMb, accepted } = measure;
+  const { calls, actions, cpuMs, writtenKb, memoryMb, accepted, refundMs } = measure;
   return [
     formatSpeed(measure),
     `${calls.toFixed(2)} calls`,
@@ -143,6 +163,7 @@ export function summaryOf(measure: Measure): string {
     `${cpuMs.toFixed(1)} ms CPU`,
     ...(writtenKb === undefined ? [] : [`${writtenKb.toFixed(0)} kB`]),
     `${memoryMb.toFixed(0)} MB`,
+    ...(refundMs === undefined ? [] : [`refunded after ${refundMs.p50.toFixed(0)} ms`]),
     ...(accepted === 0 ? [] : [`${accepted} × 202`]),
   ].join(', ');
 }

@@ -1,11 +1,21 @@
 /** The workflows of `bare.js`, one for each step mode. */
 import { proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 
-const OPTIONS = { startToCloseTimeout: '10 seconds' };
+const OPTIONS = {
+  startToCloseTimeout: '10 seconds',
+  retry: { nonRetryableErrorTypes: ['Rejected'] },
+};
 
-async function place({ charge, reserve }, order) {
+/** @returns whether the order is confirmed. */
+async function place({ charge, reserve, refund }, order) {
   await charge(order);
-  await reserve(order);
+  try {
+    await reserve(order);
+    return true;
+  } catch {
+    await refund(order);
+    return false;
+  }
 }
 
 export const regular = (order) => place(proxyActivities(OPTIONS), order);

@@ -1,6 +1,7 @@
 /**
  * A bare workflow on our tuned server: an eager start, one regular or local activity per step, and a client that waits
- * for the result. It has no idempotency record, stored response, compensation, search attribute or request check.
+ * for the result. It refunds a sold-out order. It has no idempotency record, stored response, search attribute or
+ * request check.
  */
 import { fileURLToPath } from 'node:url';
 import { Client } from '@temporalio/client';
@@ -22,7 +23,8 @@ const SLOTS = 500;
 const ORDER = { currency: 'JPY', items: [{ sku: 'DEFAULT', quantity: 1 }], paymentMethod: 'pm_ok' };
 
 const config = settings();
-const logger = new DefaultLogger('WARN');
+// The SDK would log each rejection as a warning, with its stack.
+const logger = new DefaultLogger('ERROR');
 Runtime.install({ logger });
 const steps = createSteps(config);
 const connection = await NativeConnection.connect({
@@ -37,7 +39,7 @@ const worker = await Worker.create({
     preloadModules: ['@temporalio/workflow'],
     logger,
   }),
-  activities: { charge: steps.charge, reserve: steps.reserve },
+  activities: steps,
   maxCachedWorkflows: SLOTS,
   maxConcurrentWorkflowTaskExecutions: SLOTS,
   maxConcurrentActivityTaskExecutions: SLOTS,
@@ -52,13 +54,13 @@ const client = new Client({ connection });
 const app = Fastify();
 app.post('/orders', async ({ body }, reply) => {
   const orderId = mintOrderId();
-  await client.workflow.execute(config.mode, {
+  const isConfirmed = await client.workflow.execute(config.mode, {
     taskQueue: 'orders',
     workflowId: orderId,
     requestEagerStart: true,
-    args: [{ ...ORDER, orderId, amount: body.amount }],
+    args: [{ ...ORDER, orderId, amount: body.amount, items: body.items ?? ORDER.items }],
   });
-  return reply.code(201).send({ orderId });
+  return reply.code(isConfirmed ? 201 : 422).send({ orderId });
 });
 app.get('/readyz', () => ({ status: 'ready' }));
 await Promise.all([worker.run(), app.listen({ host: '127.0.0.1', port: config.port })]);

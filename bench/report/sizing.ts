@@ -1,6 +1,6 @@
-import { figure } from '../results.js';
+import { figure, perRound } from '../results.js';
 import type { Row } from '../results.js';
-import { SIZING } from '../systems/catalog.js';
+import { MANY, orders, SIZING, soldOut } from '../systems/catalog.js';
 import type { SystemName } from '../systems/catalog.js';
 import { PARTS } from '../systems/system.js';
 import type { Part } from '../systems/system.js';
@@ -45,6 +45,7 @@ export function sizingSection(rows: readonly Row[]): string {
       ],
     ),
     paragraph(...bottleneck(regular), ...cloudLimit(regular, local)),
+    ...soldOutCost(rows),
   ].join('\n\n');
 }
 
@@ -63,6 +64,24 @@ function bottleneck({ cpuMs }: OrderCost): string[] {
   return [
     `Among the servers, the first bottleneck is ${PART_NAMES[busiest].replace('Worker', 'worker')} CPU:`,
     `in regular mode, one core serves ${Math.floor(1_000 / cpuMs(busiest))} orders/s.`,
+  ];
+}
+
+function soldOutCost(rows: readonly Row[]): string[] {
+  const cpuRatio = (system: SystemName): number =>
+    perRound(
+      rows,
+      (round) =>
+        figure(round, system, soldOut(MANY), (row) => row.cpuMs) /
+        figure(round, system, orders(0, MANY), (row) => row.cpuMs),
+    );
+  const [regular, local] = [cpuRatio('ours'), cpuRatio('ours-local')];
+  if (Number.isNaN(regular + local)) return [];
+  return [
+    paragraph(
+      `**A sold-out order takes ${regular.toFixed(1)} times the CPU of a confirmed one**, or ${local.toFixed(1)} times in local mode.`,
+      'Allow for that in a sale, where most orders may come too late.',
+    ),
   ];
 }
 

@@ -3,7 +3,7 @@ import { nameOf } from '../phase.js';
 import type { Phase } from '../phase.js';
 import { figure, perRound } from '../results.js';
 import type { Failure, Results, Row } from '../results.js';
-import { DELAYS_MS, FEW, MANY, orders, REPLAYS, shop } from '../systems/catalog.js';
+import { DELAYS_MS, FEW, MANY, orders, REPLAYS, shop, soldOut } from '../systems/catalog.js';
 import type { SystemName } from '../systems/catalog.js';
 import { number, paragraph, table } from './markdown.js';
 
@@ -30,7 +30,7 @@ export function resultsSection({ meta, failures, rows }: Results): string {
   const accepted = rows.reduce((sum, row) => sum + row.accepted, 0);
   return [
     paragraph(
-      `Commit ${meta.commit} was measured on ${machine.cores} cores (${machine.cpu}), with Node ${versions.node},`,
+      `Release ${versions.orderSaga} (commit ${meta.commit}) was measured in one run on ${machine.cores} cores (${machine.cpu}), with Node ${versions.node},`,
       `Temporal SDK ${versions.temporalSdk}, DBOS ${versions.dbos} and Restate ${versions.restateServer}.`,
       ...nodeWarning(versions.node),
       ...(meta.rounds > 1 ? [`Figures are medians of ${meta.rounds} rounds.`] : []),
@@ -53,6 +53,11 @@ export function resultsSection({ meta, failures, rows }: Results): string {
       `Latency is with ${FEW} in flight, and the rest with ${MANY}:`,
     ),
     shopTable(rows),
+    paragraph(
+      'In a sale that is sold out, each order is charged, rejected and refunded. The services respond at once.',
+      `The time from the charge to its refund is p50/p99 in ms, and the rest is with ${MANY} in flight:`,
+    ),
+    soldOutTable(rows),
   ].join('\n\n');
 }
 
@@ -68,9 +73,14 @@ function failureItem({ system, round, phases, message }: Failure): string {
 }
 
 function latency(rows: readonly Row[], system: SystemName, phase: Phase): string {
-  const [p50, p99] = (['p50Ms', 'p99Ms'] as const).map((name) =>
-    number(Math.round(figure(rows, system, phase, (row) => row[name]))),
+  return percentiles(
+    figure(rows, system, phase, (row) => row.p50Ms),
+    figure(rows, system, phase, (row) => row.p99Ms),
   );
+}
+
+function percentiles(p50Ms: number, p99Ms: number): string {
+  const [p50, p99] = [number(Math.round(p50Ms)), number(Math.round(p99Ms))];
   return p50 === '–' ? p50 : `${p50}/${p99}`;
 }
 
@@ -83,6 +93,31 @@ function shopTable(rows: readonly Row[]): string {
       ...(['perSecond', ...COST_NAMES] as const).map((cost) =>
         number(figure(rows, system, shop(MANY), (row) => row[cost])),
       ),
+    ]),
+  );
+}
+
+function soldOutTable(rows: readonly Row[]): string {
+  const refundDelay = (system: SystemName, inFlight: number): string =>
+    percentiles(
+      figure(rows, system, soldOut(inFlight), (row) => row.refundMs?.p50),
+      figure(rows, system, soldOut(inFlight), (row) => row.refundMs?.p99),
+    );
+  return table(
+    [
+      'Sold out',
+      'Orders/s',
+      'Calls',
+      'Actions',
+      'CPU ms',
+      ...[FEW, MANY].map((inFlight) => `Charge to refund, ${inFlight} in flight`),
+    ],
+    SHOWN.filter(([system]) => system !== 'samples').map(([system, name]) => [
+      name,
+      ...(['perSecond', 'calls', 'actions', 'cpuMs'] as const).map((cost) =>
+        number(figure(rows, system, soldOut(MANY), (row) => row[cost])),
+      ),
+      ...[FEW, MANY].map((inFlight) => refundDelay(system, inFlight)),
     ]),
   );
 }

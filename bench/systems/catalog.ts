@@ -35,6 +35,12 @@ export const shop = (inFlight: number): Phase => ({
   inFlight,
 });
 
+export const soldOut = (inFlight: number): Phase => ({
+  scenario: 'sold-out',
+  delayMs: 0,
+  inFlight,
+});
+
 export const SIZING = orders(400, MANY);
 export const REPLAYS: Phase = { scenario: 'replay', delayMs: 0, inFlight: 50 };
 export const QUICK: readonly Phase[] = [SIZING, orders(1_500, FEW), REPLAYS];
@@ -47,10 +53,13 @@ const ORDERS: readonly Phase[] = [
   ...DELAYS_MS.map((delayMs) => orders(delayMs, FEW)),
 ];
 
+/** The light phase comes first, and warms up the code that compensates. */
+const WITH_SOLD_OUT: readonly Phase[] = [...ORDERS, soldOut(FEW), soldOut(MANY)];
+
 export interface Contender {
   readonly start: StartSystem;
   readonly phases: readonly Phase[];
-  /** False if it supports neither replays nor rejections. */
+  /** False if it has no idempotency keys. */
   readonly keepsContract: boolean;
   /** More than one if the first phase must already measure optimized code. */
   readonly warmUps?: number;
@@ -61,7 +70,7 @@ const LOCAL = { STEP_EXECUTION: 'local' };
 /** As docker-compose.yml deploys them. */
 const SPLIT = { SPLIT_ROLES: 'on' };
 
-const WITH_REPLAYS = [...ORDERS, REPLAYS];
+const WITH_REPLAYS = [...WITH_SOLD_OUT, REPLAYS];
 /** The peers would need their own code for webhooks and 3-D Secure. */
 const WITH_SHOP = [...WITH_REPLAYS, shop(MANY), shop(FEW)];
 
@@ -70,7 +79,10 @@ const contender = (start: StartSystem, phases = ORDERS): Contender => ({
   phases,
   keepsContract: true,
 });
-const bare = (start: StartSystem): Contender => ({ ...contender(start), keepsContract: false });
+const bare = (start: StartSystem): Contender => ({
+  ...contender(start, WITH_SOLD_OUT),
+  keepsContract: false,
+});
 const sizing = (mode: typeof REGULAR): Contender => ({
   ...contender((context) => startOursOnPostgres(context, { ...SPLIT, ...mode }), [SIZING]),
   warmUps: 3,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError } from 'commander';
 import { openProxy } from '../../hammer/faults/tcp-proxy.js';
 import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.js';
@@ -9,6 +10,7 @@ import { readStack } from '../../src/launcher/stack-file.js';
 import type { ProcessName } from '../../src/launcher/stack-file.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { metricsUrlIn } from '../actions.js';
+import { rowsOf } from '../ledgers.js';
 import { startDevServer } from './dev-server.js';
 import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
 import type { SystemContext, System } from './system.js';
@@ -137,6 +139,7 @@ async function launch(
     api: pidsOf('api'),
     worker: stack.roles.worker?.pid === stack.roles.api?.pid ? [] : pidsOf('worker'),
   };
+  const ordersUrl = stack.env['DATABASE_URL'] ?? '';
   return {
     url: url('PORT'),
     token: TOKEN,
@@ -149,8 +152,20 @@ async function launch(
         : undefined,
     paymentUrl: stack.env['PAYMENT_DATABASE_URL'] ?? '',
     inventoryUrl: stack.env['INVENTORY_DATABASE_URL'] ?? '',
-    ordersUrl: stack.env['DATABASE_URL'] ?? '',
+    ordersUrl,
+    afterRefunds: (signal) => untilPaymentsAreRead(ordersUrl, signal),
     temporalAddress: stack.env['TEMPORAL_ADDRESS'] ?? '',
     env: stack.env,
   };
+}
+
+const UNREAD = `
+  select from orders o
+  where status = 'cancelled' and not exists (select from order_payments p where p.order_id = o.order_id) limit 1`;
+const UNREAD_POLL_MS = 1_000;
+
+/** A worker reads each refunded payment some seconds later, when the change feed lists it. */
+async function untilPaymentsAreRead(ordersUrl: string, signal: AbortSignal): Promise<void> {
+  while ((await rowsOf(ordersUrl, UNREAD)).length > 0)
+    await sleep(UNREAD_POLL_MS, undefined, { signal });
 }

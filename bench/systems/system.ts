@@ -30,6 +30,8 @@ export interface System {
   /** The ledgers of its services. */
   readonly paymentUrl: string;
   readonly inventoryUrl: string;
+  /** Resolves when the background work that follows its refunds is done. */
+  readonly afterRefunds?: (signal: AbortSignal) => Promise<void>;
 }
 
 /** What a system needs to start. `onStop` callbacks run in reverse order. */

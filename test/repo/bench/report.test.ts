@@ -5,7 +5,7 @@ import { fillPage, PAGE } from '../../../bench/report/page.js';
 import { ratiosTable } from '../../../bench/report/ratios.js';
 import { sizingSection } from '../../../bench/report/sizing.js';
 import type { Results, Row } from '../../../bench/results.js';
-import { orders, REPLAYS, shop, SIZING } from '../../../bench/systems/catalog.js';
+import { orders, REPLAYS, shop, SIZING, soldOut } from '../../../bench/systems/catalog.js';
 import type { SystemName } from '../../../bench/systems/catalog.js';
 
 const row = (system: SystemName, phase: Phase, figures: Partial<Row>): Row => ({
@@ -63,6 +63,19 @@ describe("the benchmark's report:", () => {
     assert.match(text, /allows 100 orders\/s, or 125 in local mode/);
   });
 
+  it('divides the CPU of a sold-out order by that of a confirmed one under the same load', () => {
+    const text = sizingSection([
+      row('ours', SIZING, { cpuMs: 10 }),
+      row('ours', orders(0, 100), { cpuMs: 100 }),
+      row('ours', soldOut(4), { cpuMs: 900 }),
+      row('ours', soldOut(100), { cpuMs: 150 }),
+      row('ours-local', orders(0, 100), { cpuMs: 50 }),
+      row('ours-local', soldOut(100), { cpuMs: 95 }),
+    ]).replaceAll('\n', ' ');
+
+    assert.match(text, /takes 1\.5 times the CPU of a confirmed one\*\*, or 1\.9 times in local/);
+  });
+
   it('shows a failure beside the other results, and replaces only the generated parts', () => {
     const results: Results = {
       meta: { machine: {}, versions: { node: '18.1.0' }, isComplete: false } as Results['meta'],
@@ -74,6 +87,8 @@ describe("the benchmark's report:", () => {
         row('restate', REPLAYS, { perSecond: 2_500 }),
         row('ours', shop(4), { p50Ms: 500, p99Ms: 900 }),
         row('ours', shop(100), { perSecond: 20, actions: 5.5, cpuMs: 90 }),
+        row('dbos', soldOut(4), { refundMs: { p50: 20.4, p99: 41 } }),
+        row('dbos', soldOut(100), { perSecond: 70, calls: 3, refundMs: { p50: 600, p99: 1_100 } }),
       ],
     };
     const page = fillPage(readFileSync(PAGE, 'utf8'), results);
@@ -84,6 +99,7 @@ describe("the benchmark's report:", () => {
     assert.match(page, /\| Restate \| – \| – \| – \| 2,500 \|/);
     assert.match(page, /regular\*\* \| 500\/900 \| 20 \| 2 \| 5.5 \| 90 \| – \|/);
     assert.match(page.replaceAll('\n', ' '), /image runs Node \d+, so figures from Node 18.1.0/);
+    assert.match(page, /\| DBOS \| 70 \| 3 \| – \| 1 \| 20\/41 \| 600\/1,100 \|/);
     assert.match(page, /^## Comparison$/m);
     assert.equal(fillPage(page, results), page);
   });
