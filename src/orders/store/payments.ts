@@ -4,6 +4,7 @@ import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
 import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { Limits } from '../../saga/model/index.js';
+import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
 import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';
@@ -47,7 +48,7 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
     from orders o where o.order_id = $1`;
   return {
     async read(orderId: string, db: Queryable = pool): Promise<MirrorState | undefined> {
-      const [row] = (await db.query<Columns>(readState, [orderId])).rows;
+      const [row] = (await db.query<Columns>(prepared(readState, [orderId]))).rows;
       if (row === undefined) return undefined;
       return {
         order: toOrderRow(row),

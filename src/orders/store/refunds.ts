@@ -1,5 +1,6 @@
 import type pg from 'pg';
 import type { SettledRefund } from '../../domain/money-facts.js';
+import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
 import { PAYMENT_COLUMN, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
@@ -12,22 +13,22 @@ export type RefundStore = ReturnType<typeof createRefundStore>;
 
 /** The refund queries that the saga's store does not provide. */
 export function createRefundStore(pool: pg.Pool) {
-  const list = async (db: Queryable, sql: string, values: unknown[]): Promise<RefundRow[]> =>
-    (await db.query<Columns>(sql, values)).rows.map(toRefundRow);
+  const list = async (db: Queryable, query: pg.QueryConfig): Promise<RefundRow[]> =>
+    (await db.query<Columns>(query)).rows.map(toRefundRow);
   return {
     /** Lists an order's refunds, oldest first. */
-    ofOrder: (tenant: string, orderId: string) => list(pool, OF_ORDER, [tenant, orderId]),
+    ofOrder: (tenant: string, orderId: string) => list(pool, prepared(OF_ORDER, [tenant, orderId])),
 
     /** The same under the order's lock, so that no other refund is added until the transaction ends. */
     async lockOfOrder(tx: pg.ClientBase, tenant: string, orderId: string): Promise<RefundRow[]> {
       await tx.query(LOCK_ORDER, [tenant, orderId]);
       // A separate statement, so that its snapshot includes what the previous lock holder added.
-      return list(tx, OF_ORDER, [tenant, orderId]);
+      return list(tx, prepared(OF_ORDER, [tenant, orderId]));
     },
 
     /** @param tenant undefined for all tenants. */
     needingAttention: (tenant: string | undefined) =>
-      list(pool, NEEDING_ATTENTION, [tenant, MAX_NEEDING_ATTENTION]),
+      list(pool, { text: NEEDING_ATTENTION, values: [tenant, MAX_NEEDING_ATTENTION] }),
 
     /**
      * Notes that a refund which the service has made did not reach the customer.

@@ -30,7 +30,8 @@ export async function compensate(
     const outcome = status.replace('compensated', 'refunded');
     if (stored === undefined || stored.amountCharged === 0) return { outcome, isFirst };
     const hasRefunded = isFirst && remainderOf(stored) > 0;
-    if (hasRefunded) await setCompensationPending(tx, chargeKey, pendingReasonOf(stored));
+    const pendingReason = hasRefunded ? pendingReasonOf(stored) : null;
+    if (pendingReason !== null) await setCompensationPending(tx, chargeKey, pendingReason);
     // The problem is returned and not thrown, so that a pending refund commits.
     const problem = whyNotRefunded((await readCharge(tx, chargeKey)) ?? stored);
     if (problem !== undefined) return problem;
