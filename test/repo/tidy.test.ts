@@ -117,16 +117,24 @@ describe('the manual agrees with the repository:', () => {
   });
 
   it('the map of one order names functions that their files declare', () => {
-    const places = [...read('docs/architecture.md').matchAll(/`(\w+)` in `(src\/[^`]+)`/g)];
+    const page = read('docs/architecture.md');
+    const map = page.split('\n## One order in the source')[1]!.split('\n## ')[0]!;
+    const stops = map.match(/(?<=^\| )(?!Code |-).+?(?= +\|)/gm)!;
+    const places = [...page.matchAll(/`(\w+)`(?: of `(\w+)`)? in `(src\/[^`]+)`/g)];
 
-    assert.ok(places.length > 20);
-    for (const [, name = '', file = ''] of places) {
-      const declaration = new RegExp(
-        `(?:function|const) ${name}\\b|^ +(?:async )?${name}\\(.*\\{$`,
-        'm',
-      );
-      assert.ok(declaration.test(read(file)), `${name} in ${file}`);
+    const unchecked = stops.filter((stop) => !places.some(([place]) => place === stop));
+    const missing = places
+      .filter(([, name = '', factory, file = '']) => {
+        const source = factory === undefined ? read(file) : bodyOf(factory, read(file));
+        return !declares(source, name);
+      })
+      .map(([place]) => place);
+
+    for (const name of ['addOrderRoutes', 'workflowIdFor', 'commitSaga', 'finishSaga']) {
+      assert.ok(map.includes(`| \`${name}\` in `), `The map has no row for ${name}.`);
     }
+    assert.deepEqual(unchecked, []);
+    assert.deepEqual(missing, []);
   });
 
   it('every metric has a row', () => {
@@ -209,4 +217,22 @@ function hasTest(source: string, title: string): boolean {
       return new RegExp(`^${escaped.join('.+')}$`).test(title);
     },
   );
+}
+
+/** The text of a top-level function, or nothing if the source has none of that name. */
+function bodyOf(name: string, source: string): string {
+  return (
+    new RegExp(`^(?:export )?(?:async )?function ${name}\\b[^]*?^}$`, 'm').exec(source)?.[0] ?? ''
+  );
+}
+
+/** Whether the source has a function, a constant or an object's method of that name. */
+function declares(source: string, name: string): boolean {
+  const forms = [
+    `(?:function|const) ${name}\\b`,
+    `^ +async ${name}\\(`,
+    `^ +${name}\\(.*\\{$`,
+    `^ +${name}: (?:async )?\\(`,
+  ];
+  return new RegExp(forms.join('|'), 'm').test(source);
 }
