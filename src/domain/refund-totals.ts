@@ -32,7 +32,18 @@ export const knownRefunded = (order: RefundedOrder, refunds: readonly RefundMone
     ? refundTotals(order, refunds).refunded
     : (order.amountRefunded ?? 0);
 
-/** Splits a confirmed order's refunds by how sure their money is. */
+/**
+ * Splits a confirmed order's refunds by how sure their money is. For example, an order has four refunds:
+ *
+ * | Refund | What has happened                        | In the order     | In the result |
+ * | ------ | ---------------------------------------- | ---------------- | ------------- |
+ * | $10    | It has succeeded                         | `amountRefunded` | `refunded`    |
+ * | $8     | It is pending at the provider            | `amountPending`  | `pending`     |
+ * | $6     | An operator has resolved it              | `amountRefunded` | `byOperator`  |
+ * | $4     | It was resolved after its call timed out | `amountRefunded` | `inDoubt`     |
+ *
+ * So `amountRefunded` is $20, but only $10 is known to have reached the customer.
+ */
 export function refundTotals(
   order: RefundedOrder,
   refunds: readonly RefundMoney[],
