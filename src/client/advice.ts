@@ -6,6 +6,7 @@ import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
 import { reportsRejection } from '../domain/rejections.js';
+import type { OrderDocument } from '../orders/documents.js';
 import type { StepRecord } from '../saga/model/index.js';
 import { shopNameOf } from './order.js';
 
@@ -22,8 +23,21 @@ export const attentionLabel = (value: string): string => ATTENTION_LABELS[value]
 export const overdueAdvice = (subject: 'order' | 'refund'): string =>
   `${subject === 'order' ? 'The order' : 'A refund'} is open past all its deadlines${subject === 'order' ? '' : ', or its workflow keeps failing'}. Check that a worker is running, and look for a failing workflow task in the Temporal Web UI. Do not pay by hand: the workflow resumes once the cause is fixed.`;
 
-export const STOPPED_ADVICE =
+const STOPPED_ADVICE =
   'The order has stopped, because its workflow keeps failing. A developer must deploy a fix or the previous build, and the order then resumes. Do not pay by hand.';
+
+/**
+ * What to do about an order with a `workflowError`. A cancel replaces its workflow with a repair. An order that is
+ * compensating or has a cancel request gets that repair anyway, so a cancel would change nothing.
+ */
+export function stoppedAdvice({
+  status,
+  cancelRequest,
+}: Pick<OrderDocument, 'status' | 'cancelRequest'>): string {
+  return status === 'processing' && cancelRequest === null
+    ? `${STOPPED_ADVICE} If the customer cannot wait, cancel the order. That refunds any charge.`
+    : STOPPED_ADVICE;
+}
 
 /** What a resolve does. `instructions.ts` says what follows. */
 export const BEFORE_RESOLVE =

@@ -58,6 +58,27 @@ const documentOf = ({ order }: Evidence): OrderDocument =>
 const explained = (evidence: Evidence): string =>
   evidenceLines(TERMINAL, { ...evidence, order: withPayment(evidence.order, [], null) }).join('\n');
 
+describe('the CLI’s advice for a stopped order', () => {
+  const adviceFor = (fields: Partial<OrderDocument>): string | undefined => {
+    const order = { ...documentOf(evidenceOf(CONFIRMED)), workflowError: 'bug', ...fields };
+    return orderLines(TERMINAL, order, []).at(-1);
+  };
+
+  it('says that a cancel refunds an order that is processing', () => {
+    assert.match(adviceFor({ status: 'processing' }) ?? '', /cancel the order\. That refunds/);
+  });
+
+  for (const [what, fields] of [
+    ['is compensating', { status: 'compensating' }],
+    ['has a stuck compensation', { status: 'needs_attention' }],
+    ['has a cancel request', { status: 'processing', cancelRequest: { at: 'then' } }],
+  ] as const) {
+    it(`offers no cancel if the order ${what}`, () => {
+      assert.match(adviceFor(fields) ?? '', /has stopped.*Do not pay by hand\.$/);
+    });
+  }
+});
+
 describe('the CLI’s advice after a resolve', () => {
   for (const [state, fields, advice] of [
     ['stuck', {}, /Wait: a call may be in flight/],

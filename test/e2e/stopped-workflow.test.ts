@@ -23,6 +23,7 @@ import {
 } from './upgrade/released-build.js';
 
 const ERROR = /Cannot read properties of undefined \(reading 'trim'\)/;
+const CANCEL_ADVICE = /If the customer cannot wait, cancel the order\. That refunds/;
 
 describe('an order that a bug has stopped, with encrypted failures,', () => {
   let stack: RunningStack;
@@ -71,19 +72,24 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
 
     assert.deepEqual((await read(id)).attention, ['overdue']);
     assert.match(await printed('status', id), ERROR);
+    assert.match(await printed('status', id), CANCEL_ADVICE);
     assert.match(await printed('explain', id), ERROR);
     assert.match(await printed('list', '--operator'), new RegExp(`${id}.*overdue`));
     assert.match(await printed('doctor'), /some need an operator: 1 overdue/);
   });
 
-  it('shows its error in the console', async () => {
+  it('shows its error in the console, and says that a cancel refunds it', async () => {
     const browser = await startBrowser();
     try {
       const page = await browser.newPage();
       await page.goto(url());
       await page.getByRole('link', { name: id.slice(-8) }).click();
 
-      assert.match(await page.locator('.card.stuck').innerText(), ERROR);
+      const notice = await page.locator('.card.stuck').innerText();
+      assert.match(notice, /^This order has stopped\n/);
+      assert.match(notice, ERROR);
+      assert.match(notice, CANCEL_ADVICE);
+      assert.match(notice, /Open its workflow$/);
     } finally {
       await browser.close();
     }

@@ -2,7 +2,7 @@ import {
   partialPaymentAdvice,
   moneyAdvice,
   overdueAdvice,
-  STOPPED_ADVICE,
+  stoppedAdvice,
   whyStuck,
 } from '../../client/advice.js';
 import { compensationInstruction, hasResolve } from '../../client/instructions.js';
@@ -166,7 +166,8 @@ const keptHints = ({ orderId, amountKept }: OrderDocument): readonly string[] =>
 
 /** The row of an overdue order may still show a wait that the customer has finished. */
 function nextLines(order: OrderDocument): readonly string[] {
-  if (order.workflowError) return [...workflowErrorLines(order.workflowError), STOPPED_ADVICE];
+  if (order.workflowError)
+    return [...workflowErrorLines(order.workflowError), stoppedAdvice(order)];
   if (isOverdue(order)) {
     return [overdueAdvice(isFinal(order.status) ? 'refund' : 'order')];
   }

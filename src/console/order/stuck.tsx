@@ -3,7 +3,7 @@ import {
   partialPaymentAdvice,
   mayBeDuplicate,
   overdueAdvice,
-  STOPPED_ADVICE,
+  stoppedAdvice,
   whyStuck,
 } from '../../client/advice.js';
 import { hasResolve } from '../../client/instructions.js';
@@ -143,8 +143,11 @@ export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
       : refunds.filter(({ status, needsAttention }) => status === 'pending' && !needsAttention);
   return (
     <div class="card stuck">
-      <h2>{subject === 'order' ? 'This order' : 'A refund'} is overdue</h2>
-      <p>{order.workflowError ? STOPPED_ADVICE : overdueAdvice(subject)}</p>
+      <h2>
+        {subject === 'order' ? 'This order' : 'A refund'}{' '}
+        {order.workflowError ? 'has stopped' : 'is overdue'}
+      </h2>
+      <p>{order.workflowError ? stoppedAdvice(order) : overdueAdvice(subject)}</p>
       {order.workflowError && (
         <p>
           Error:{' '}
@@ -158,7 +161,9 @@ export function OverdueNotice({ order, refunds }: OverdueNoticeProps) {
           temporalUi !== null && (
             <p key={temporalUi}>
               <a href={temporalUi} target="_blank" rel="noreferrer">
-                Open the workflow of the {subject} of {formatMoney(amount, currency)}
+                {subject === 'order'
+                  ? 'Open its workflow'
+                  : `Open the workflow of the refund of ${formatMoney(amount, currency)}`}
               </a>
             </p>
           ),
