@@ -1,4 +1,4 @@
-import { declaredNameOf } from '../domain/added-steps.js';
+import { declaredNameOf, isShopStep } from '../domain/added-steps.js';
 import type { CancelCause } from '../domain/money-gone.js';
 import { isHold } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
@@ -39,11 +39,20 @@ export const actionOf = (one: Intervention & { readonly paidOutside?: boolean })
 export const stateOf = (step: StepRecord | undefined): string =>
   step?.state === 'running' && isWaiting(step) ? 'waiting' : (step?.state ?? 'pending');
 
-/** What a shop calls a step that it has added: `custom#gift-card` is "gift card", and `check#fraud` is "fraud check". */
+/**
+ * What a shop calls a step that it has added: `custom#gift-card` is "gift card", and `check#fraud` is "fraud check".
+ * In a fork, `shippingQuote` is "shipping quote", and `parcel#P-1` is "parcel P-1".
+ */
 export function shopNameOf(step: string): string {
+  if (!isShopStep(step)) return step.replace(/^[^#]*/, inWords).replace('#', ' ');
   const name = step.replace(/^[^#]*#/, '').replaceAll('-', ' ');
   return declaredNameOf(step) === 'check' && !/\bcheck\b/.test(name) ? `${name} check` : name;
 }
+
+const inWords = (identifier: string): string =>
+  identifier
+    .replace(/(?<=[a-z0-9])[A-Z](?=[a-z])/g, (initial) => ` ${initial.toLowerCase()}`)
+    .replace(/[-_]/g, ' ');
 
 /** A step's verbs in this order. With manual capture the payment is a hold, until the capture may have charged it. */
 export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {

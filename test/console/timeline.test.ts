@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { timelineOf } from '../../src/console/order/timeline.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.js';
+import { defineSaga } from '../../src/saga/model/index.js';
+import type { StepLabels } from '../../src/saga/model/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
+
+const COURIER = { run: 'bookCourier', compensate: 'cancelCourier' } as const;
+
+type CourierStep = typeof COURIER & { labels?: StepLabels; each?: () => string[] };
+type CourierActivities = Record<'bookCourier' | 'cancelCourier', () => Promise<void>>;
 
 const at = (second: number): string => new Date(second * 1_000).toISOString();
 
@@ -29,18 +36,67 @@ const oldestFirst = (...given: Parameters<typeof timelineOf>): string[] =>
     .map(({ title }) => title)
     .reverse();
 
-describe('the console’s timeline', () => {
-  it('names a fork’s step as the Web UI does', () => {
-    Object.assign(orderSaga.steps, { courier: { labels: { run: 'Book', compensate: 'Cancel' } } });
-    const steps = [step('courier', { compensationState: 'done' })];
-    const titles = oldestFirst(order('cancelled', steps), [], []);
-    Reflect.deleteProperty(orderSaga.steps, 'courier');
+/** The titles of a compensated step and of its compensation, in a fork that declares these steps. */
+function titlesInFork(name: string, steps: Record<string, CourierStep>): string[] {
+  const fork = defineSaga<object, CourierActivities>()({ workflow: 'a', repair: 'b', steps });
+  Object.assign(orderSaga.steps, fork.steps);
+  try {
+    const compensated = step(name, { compensationState: 'done' });
+    return oldestFirst(order('cancelled', [compensated]), [], []).slice(1, 3);
+  } finally {
+    for (const added of Object.keys(steps)) Reflect.deleteProperty(orderSaga.steps, added);
+  }
+}
 
-    assert.deepEqual(titles.slice(1, 3), [
-      'Book courier succeeded',
-      'Cancel courier succeeded (compensation)',
-    ]);
-  });
+describe('the console’s timeline', () => {
+  const labels = { run: 'Book', compensate: 'Cancel' };
+  const each = () => ['P-1'];
+  for (const [what, name, steps, run, compensation] of [
+    [
+      'a fork’s step with labels',
+      'courier',
+      { courier: { ...COURIER, labels } },
+      'Book courier',
+      'Cancel courier',
+    ],
+    [
+      'a fork’s step without labels',
+      'courier',
+      { courier: COURIER },
+      'Courier',
+      'Reversal of courier',
+    ],
+    [
+      'a fork’s step with one label',
+      'courier',
+      { courier: { ...COURIER, labels: { run: 'Book' } } },
+      'Book courier',
+      'Reversal of courier',
+    ],
+    [
+      'a fork’s step in camel case',
+      'bikeCourier',
+      { bikeCourier: COURIER },
+      'Bike courier',
+      'Reversal of bike courier',
+    ],
+    [
+      'an item of a fork’s step',
+      'parcel#P-1',
+      { parcel: { ...COURIER, each, labels } },
+      'Book parcel P-1',
+      'Cancel parcel P-1',
+    ],
+    ['a step of a newer build', 'courier', {}, 'Courier', 'Reversal of courier'],
+    ['a step of ORDER_STEPS', 'custom#gift-card', {}, 'Gift card', 'Reversal of gift card'],
+  ] as const) {
+    it(`names ${what}, and its compensation`, () => {
+      assert.deepEqual(titlesInFork(name, steps), [
+        `${run} succeeded`,
+        `${compensation} succeeded (compensation)`,
+      ]);
+    });
+  }
 
   it('keeps the steps of an earlier release in order, although they have no times', () => {
     const interventions = [{ action: 'retry', who: 'ada', why: 'fixed', at: at(5) } as const];

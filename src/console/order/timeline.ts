@@ -1,11 +1,11 @@
 /** Puts everything that happened to an order into one list. */
 import { causeText, shopNameOf, verbsOf } from '../../client/order.js';
-import { isShopStep } from '../../domain/added-steps.js';
+import { declaredNameOf, isShopStep } from '../../domain/added-steps.js';
 import { unitsInWords } from '../../domain/items.js';
 import { formatMoney } from '../../domain/money.js';
 import { reportsRejection } from '../../domain/rejections.js';
 import { isFinal } from '../../saga/model/index.js';
-import { labelsOf, orderSaga } from '../../workflows/order-saga.js';
+import { orderSaga } from '../../workflows/order-saga.js';
 import type {
   DeliveryDocument,
   OrderDocument,
@@ -248,21 +248,23 @@ const isManualCapture = ({ steps }: OrderDocument): boolean =>
 
 export function stepName(order: OrderDocument, { name }: StepDocument): string {
   if (name === 'payment') return isManualCapture(order) ? 'Authorization' : 'Payment';
-  if (isShopStep(name)) return capitalized(shopNameOf(name));
+  if (name === 'inventory') return 'Stock reservation';
   if (name === 'capture') return 'Capture';
-  return name === 'inventory' ? 'Stock reservation' : actionOf(name, 'run');
+  return labelledCall(name, 'run') ?? capitalized(shopNameOf(name));
 }
 
 export function compensationName(order: OrderDocument, { name }: StepDocument): string {
-  if (isShopStep(name)) return `Reversal of ${shopNameOf(name)}`;
   if (name === 'payment') return verbsOf(order.steps, name).compensate;
-  return name === 'inventory' ? 'Stock release' : actionOf(name, 'compensate');
+  if (name === 'inventory') return 'Stock release';
+  return labelledCall(name, 'compensate') ?? `Reversal of ${shopNameOf(name)}`;
 }
 
-/** Names a call of a step that a fork has added, as the Web UI does: "Book shipping". */
-function actionOf(name: string, call: 'run' | 'compensate'): string {
-  const verb = orderSaga.steps[name]?.labels[call];
-  return verb === undefined ? labelsOf(name)[call] : `${verb} ${name}`;
+/** Names a call of a fork's step by its label, such as "Book courier". Undefined if the fork has declared none. */
+function labelledCall(name: string, call: 'run' | 'compensate'): string | undefined {
+  const step = isShopStep(name) ? undefined : orderSaga.steps[declaredNameOf(name)];
+  const label = step?.labels[call];
+  // A label defaults to the activity's name, such as `bookCourier`, which is no verb.
+  return label === undefined || label === step?.[call] ? undefined : `${label} ${shopNameOf(name)}`;
 }
 
 /** Only the token is verified. Anyone can type any `who`, and it defaults to the token's name. */
