@@ -23,7 +23,6 @@ export async function demo({ env, terminal }: Context, { keep }: DemoOptions): P
   const elapsed = (): string => `${((Date.now() - startedAt) / 1_000).toFixed(0)} s`;
   const interrupted = stopOnSignal(note);
   out(paint('bold', 'Order Saga: an order happens exactly once in effect.'));
-  note('Starting Postgres, Temporal, payment, inventory, a worker and the API …');
   let stack: DemoStack | undefined;
   try {
     stack = await startDemoStack({ env, say: note, interrupted });

@@ -91,7 +91,10 @@ const lateCharge: Scenario = async (session) => {
   const order = await untilEnded(orderId);
   expect('the order ends cancelled, and a tombstone blocks its charge', order.status, 'cancelled');
   await session.faults('payment', []);
-  say(`Now the charge arrives: ${await session.release('payment')} delayed calls are released.`);
+  const released = await session.release('payment');
+  say(
+    `Now the charge arrives: ${released} delayed ${released === 1 ? 'call is' : 'calls are'} released.`,
+  );
   const charges = (await calls(orderId)).filter(({ operation }) => operation === 'charge');
   expect(
     'each is rejected with 409 charge-voided, and has no effect',

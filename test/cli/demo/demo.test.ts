@@ -34,6 +34,8 @@ describe('npm run demo', function () {
       stdout,
       /\nEvery count is right: 5 orders, 4 charges, 2 refunds, 2 reservations, 0 releases, 1 charge blocked, 1 reservation blocked, in [0-9]+ s\.\n$/,
     );
+    assert.equal(stderr.match(/^Starting Postgres/gm)?.length, 1);
+    assert.match(stdout, /arrives: (1 delayed call is|(?!1 )[0-9]+ delayed calls are) released/);
     assert.match(stderr, /worker was ended by SIGKILL\. Restarting in/);
     assert.match(stderr, /\nStopped\.\n$/);
   });
