@@ -51,6 +51,12 @@ export async function stepsThatWhenCanOmit(start: SagaStart<Tour>): Promise<unkn
   return start.input.guests && (await openSaga(withCar, start).step('car', WHAT)).ref;
 }
 
+// The recipe of docs/library.md for a new step whose result is used.
+const withVisa = define({ ...NAMES, steps: { visa: { ...booking, when: () => true } } });
+sagaWorkflow(withVisa, async (saga) => (await saga.step('visa', WHAT))?.ref);
+// @ts-expect-error -- a saga that was open during the deploy skips the step
+sagaWorkflow(withVisa, async (saga) => (await saga.step('visa', WHAT)).ref);
+
 export async function calls(start: SagaStart<Tour>): Promise<string[]> {
   const saga = openSaga(tourSaga, start);
   // @ts-expect-error -- an optional step may have no result
