@@ -1,14 +1,14 @@
 import { ADAPTER_MUTANTS } from './adapter-mutants.js';
 import { DECISION_MUTANTS } from './decision-mutants.js';
-import { HAMMER_MUTANTS } from './hammer-mutants.js';
 import type { Mutant } from './mutant.js';
 import { OPERATOR_MUTANTS } from './operator-mutants.js';
 import { RECORD_MUTANTS } from './record-mutants.js';
 import { REFUND_MUTANTS } from './refund-mutants.js';
+import { SAGA_MUTANTS } from './saga-mutants.js';
 
 /** The mistakes that the design must exclude. None of their code is in the product. */
 export const MUTANTS: readonly Mutant[] = [
-  ...HAMMER_MUTANTS,
+  ...SAGA_MUTANTS,
   ...REFUND_MUTANTS,
   ...OPERATOR_MUTANTS,
   ...RECORD_MUTANTS,

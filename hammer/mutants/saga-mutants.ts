@@ -1,7 +1,7 @@
-import type { HammerMutant } from './mutant.js';
+import type { Mutant } from './mutant.js';
 
 /** Mistakes in the idempotency layer and in the saga up to its decision. */
-export const HAMMER_MUTANTS: readonly HammerMutant[] = [
+export const SAGA_MUTANTS: readonly Mutant[] = [
   {
     name: 'duplicates refused for ever',
     mistake: 'a claim that is being processed needs no help: every duplicate gets 409',
@@ -201,7 +201,7 @@ export const HAMMER_MUTANTS: readonly HammerMutant[] = [
   {
     name: 'two decisions',
     mistake: 'who saves last is right',
-    faults: 'terminate|reset|cancel',
+    tests: { files: ['test/orders/orders.test.ts'], grep: 'decides once:' },
     edits: [
       {
         file: 'src/saga/postgres/statements.ts',
