@@ -10,23 +10,11 @@ import { stopWithWrappers } from './cleanup.js';
  */
 const FIXED_SEED = 'fixed';
 
-/** The hammer's exit code for a run with too little coverage to prove anything. */
-const INVALID = 3;
-
-/** The exit code for a run that could not start or finish. It does not mean a broken invariant. */
-const NOT_RUN = 2;
-
-/** In a one-minute run, a fault sometimes hits no order. Another plan then gets a chance. */
-const MAX_PLANS = 3;
-
 interface Mode {
   readonly steps: 'regular' | 'local';
   readonly provider: 'demo' | 'stripe';
   readonly more?: readonly string[];
 }
-
-/** A run on Stripe places fewer orders per minute, and must cover more cases. */
-const MINUTES = { demo: '1', stripe: '3' };
 
 const script = fileURLToPath(new URL('./run.ts', import.meta.url));
 const stopped = new AbortController();
@@ -38,30 +26,13 @@ for (const [seed, mode] of [
   [FIXED_SEED, { steps: 'regular', provider: 'demo' }],
   [drawnSeed(), { steps: 'local', provider: 'demo' }],
   [drawnSeed(), { steps: 'regular', provider: 'stripe' }],
-  [
-    drawnSeed(),
-    {
-      steps: 'regular',
-      provider: 'demo',
-      more: ['--shop-steps', '--rate', '1.5', '--orders', '620'],
-    },
-  ],
+  [drawnSeed(), { steps: 'regular', provider: 'demo', more: ['--shop-steps'] }],
 ] as const) {
-  if ((await runValid(seed, mode)) === 0) passed += 1;
+  if (!stopped.signal.aborted && (await run(seed, mode)) === 0) passed += 1;
   else failed += 1;
 }
 process.stdout.write(`${passed} passed, ${failed} failed\n`);
 process.exit(failed === 0 ? 0 : 1);
-
-/** Retries an inconclusive run with another plan. Never retries a broken invariant. */
-async function runValid(seed: string, mode: Mode): Promise<number | null> {
-  let exit: number | null = INVALID;
-  const proves = (): boolean => exit !== INVALID && exit !== NOT_RUN;
-  for (let plan = 1; plan <= MAX_PLANS && !proves() && !stopped.signal.aborted; plan += 1) {
-    exit = await run(plan === 1 ? seed : `${seed}-${plan}`, mode);
-  }
-  return exit;
-}
 
 /**
  * Uses the commit hash, so that a rerun repeats the plan. The seed is random without git, and with `TEST_SEED=random`,
@@ -78,8 +49,7 @@ function drawnSeed(): string {
 }
 
 function run(seed: string, { steps, provider, more = [] }: Mode): Promise<number | null> {
-  const args = ['--import=tsx', script, '--seed', seed];
-  args.push('--provider', provider, '--minutes', MINUTES[provider], ...more);
+  const args = ['--import=tsx', script, '--seed', seed, '--provider', provider, ...more];
   const hammer = spawn(process.execPath, args, {
     env: { ...process.env, STEP_EXECUTION: steps },
     stdio: ['ignore', 'inherit', 'inherit'],

@@ -5,6 +5,7 @@ import { actAsCustomer } from './customer.js';
 import type { EndedOrder } from './faults/aftermath.js';
 import type { Sending, Sent, Wire } from './http.js';
 import type { Recorder } from './journal.js';
+import { holdBack } from './pace.js';
 import type { Delivery, OrderBody, PlannedOrder, Tenant } from './plan.js';
 import type { Product } from './product.js';
 import { createRandom } from './random.js';
@@ -26,12 +27,18 @@ export interface ClientOrder {
 
 export interface Clients {
   readonly orders: readonly ClientOrder[];
-  /** Sends the requests of every planned order at their planned times. */
-  readonly play: (signal: AbortSignal) => Promise<void>;
+  /**
+   * Sends the requests of every planned order at their planned times.
+   *
+   * @param holdsBack postpones the rest of the plan while too many orders are open.
+   */
+  readonly play: (signal: AbortSignal, holdsBack: boolean) => Promise<void>;
   /** Stops all retries, and waits for the requests in flight. */
   readonly stop: () => Promise<void>;
   /** Counts the orders that have started and have no final response yet. */
   readonly inFlight: () => number;
+  /** Counts the orders that have started. */
+  readonly placed: () => number;
   /** The orders that have a final response. */
   readonly ended: () => readonly EndedOrder[];
   /** Resends an order's request, or its other body, and asks to wait for the outcome. */
@@ -42,8 +49,8 @@ export interface Clients {
   readonly refunds: RefundClients;
 }
 
-/** Limits the open orders, so that a slow product is not flooded. */
-const MAX_OPEN = 60;
+/** Limits an overload. A client counts until it has sent its last refund. */
+const MAX_CLIENTS = 60;
 
 /** More attempts than a client needs if its order can end. */
 const MAX_TRIES = 40;
@@ -67,7 +74,7 @@ export function createClients(
   setMaxListeners(0, stopping.signal);
   const sendRecorded = createSender(recorder);
   const refunds = createRefundClients(product, sendRecorded, seed, stopping.signal);
-  const playing = new Set<Promise<void>>();
+  const playing = new Map<ClientOrder, Promise<void>>();
   const orders = planned.map((one): ClientOrder => ({
     planned: one,
     orderIds: new Set(),
@@ -214,6 +221,7 @@ export function createClients(
   return {
     orders,
     inFlight,
+    placed: () => orders.filter(({ begun }) => begun).length,
     ended: () =>
       orders.flatMap(({ final }) => {
         const orderId = final && orderIdOf(final);
@@ -222,20 +230,22 @@ export function createClients(
     sendRecorded,
     refunds,
     cancel,
-    play: async (signal) => {
+    play: async (signal, holdsBack) => {
       const begun = performance.now();
+      let heldMs = 0;
       for (const order of orders) {
-        const waitMs = order.planned.atMs - (performance.now() - begun);
-        if (waitMs > 0) await sleep(waitMs, undefined, { signal }).catch(() => undefined);
-        while (playing.size >= MAX_OPEN && !signal.aborted) await Promise.race(playing);
+        const waitMs = order.planned.atMs + heldMs - (performance.now() - begun);
+        if (waitMs > 0) await pause(waitMs, signal);
+        if (holdsBack) heldMs += await holdBack(() => playing.keys());
+        while (playing.size >= MAX_CLIENTS && !signal.aborted) await Promise.race(playing.values());
         if (signal.aborted) return;
-        const one: Promise<void> = playOne(order).finally(() => playing.delete(one));
-        playing.add(one);
+        const played = playOne(order).finally(() => playing.delete(order));
+        playing.set(order, played);
       }
     },
     stop: async () => {
       stopping.abort();
-      await Promise.all(playing);
+      await Promise.all(playing.values());
     },
     replay: (order, other) =>
       deliver(order, {

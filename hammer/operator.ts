@@ -15,6 +15,8 @@ const READS_PER_SECOND = 30;
 export interface Operator {
   /** From now on it starts no refund, so that the run can end. */
   readonly heal: () => void;
+  /** Whether it has seen that this order keeps money, and leaves it for the checker. */
+  readonly leavesKept: (orderId: string) => boolean;
   /** Polls the open orders and helps those that need an operator, until the signal aborts. */
   readonly watch: (signal: AbortSignal) => Promise<void>;
 }
@@ -25,6 +27,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
   const authorization = `Bearer ${product.tokenOf('operator')}`;
   const ended = new Set<string>();
   const keeping = new Set<string>();
+  const leftKept = new Set<string>();
   let isHealed = false;
 
   async function look(orderId: string): Promise<void> {
@@ -87,6 +90,8 @@ export function createOperator(product: Product, clients: Clients, seed: string)
         await tell('resolve-undo', orderId, 'payment', 'paid by bank transfer', {
           paidOutside: true,
         });
+      } else {
+        leftKept.add(orderId);
       }
     }
   }
@@ -117,6 +122,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
 
   return {
     heal: () => void (isHealed = true),
+    leavesKept: (orderId) => leftKept.has(orderId),
     watch: async (signal) => {
       const isOver = (): boolean => signal.aborted;
       while (!isOver()) {

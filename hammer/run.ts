@@ -10,24 +10,25 @@ import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/w
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { runAudit, untilMirrored } from './audit.js';
 import { check } from './checks/check.js';
-import { countChanges, missingCoverage } from './checks/coverage.js';
-import { missingStepCoverage } from './checks/shop-steps.js';
+import { countChanges, missingInRun } from './checks/coverage.js';
 import type { Violation } from './checks/violation.js';
 import { stopWithWrappers } from './cleanup.js';
 import { createClients } from './clients.js';
 import type { Clients } from './clients.js';
 import { collectFinalState } from './collect.js';
+import { createCoverageWatch } from './coverage-watch.js';
 import { AS_WORKER, createFaultControl } from './downstream.js';
 import { keepEvidence } from './evidence.js';
 import { createNemesis } from './faults/nemesis.js';
 import { createReviews } from './faults/reviews.js';
 import type { Reviews } from './faults/reviews.js';
 import { shopStepFaults } from './faults/shop-steps.js';
-import { closeAll, WORKFLOW_TYPES } from './faults/workflows.js';
+import { closeAll } from './faults/workflows.js';
 import { ask } from './http.js';
 import { openJournal } from './journal.js';
 import type { Recorder } from './journal.js';
 import { createOperator } from './operator.js';
+import { runUntilCovered } from './overtime.js';
 import { planOrders, SKUS } from './plan.js';
 import { SETTINGS, startProduct } from './product.js';
 import type { Product } from './product.js';
@@ -42,7 +43,7 @@ interface Options {
   readonly seed: string;
   readonly minutes: number;
   readonly orders?: number;
-  readonly rate: number;
+  readonly rate?: number;
   readonly provider: 'demo' | 'stripe';
   readonly shopSteps?: true;
   readonly faults: string;
@@ -50,6 +51,12 @@ interface Options {
   readonly report?: string;
   readonly evidence: string;
 }
+
+/** About 300 keys per minute, which two cores can handle along with the faults. */
+const FULL_RATE = 5;
+
+/** How long a run goes on for its coverage, after every fault has had its turn. */
+const MAX_OVERTIME_MINUTES = 20;
 
 /**
  * `npm run hammer -- --seed S --minutes M`: injects faults under a load of orders, heals them, and
@@ -63,14 +70,17 @@ interface Options {
 const values = new Command('npm run hammer --')
   .description('Injects faults under a load of orders, then checks the responses and the ledgers.')
   .option('--seed <text>', 'repeats the plan of an earlier run', randomBytes(4).toString('hex'))
-  .option('--minutes <number>', 'how long faults are injected', positive, 1)
+  .option('--minutes <number>', 'how long faults are injected, at least', positive, 1)
   .option(
     '--orders <number>',
     "the services' faults continue until this many orders were sent",
     positive,
   )
-  // About 300 keys per minute, which two cores can handle along with the faults.
-  .option('--rate <number>', 'orders per second', positive, 5)
+  .option(
+    '--rate <number>',
+    `orders per second, even if they pile up. Without it, the run sends up to ${FULL_RATE}, and goes on for up to ${MAX_OVERTIME_MINUTES} minutes if it lacks coverage`,
+    positive,
+  )
   .addOption(
     new Option('--provider <name>', 'the demo payment service, or the adapter on a fake of Stripe')
       .choices(['demo', 'stripe'])
@@ -92,7 +102,22 @@ const values = new Command('npm run hammer --')
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
   .parse()
   .opts<Options>();
-const { seed, minutes, orders: leastOrders = 0, rate: ordersPerSecond, provider } = values;
+const {
+  seed,
+  minutes,
+  orders: leastOrders = 0,
+  rate: ordersPerSecond = FULL_RATE,
+  provider,
+} = values;
+const holdsBack = values.rate === undefined;
+const hasAllFaults = values.faults === '';
+const overtimeMinutes = holdsBack && hasAllFaults ? MAX_OVERTIME_MINUTES : 0;
+
+/** What a slow machine places per second. It too must sell out the scarce SKU. */
+const HELD_BACK_RATE = 2;
+
+/** The progress names this many of the missing cases. */
+const MISSING_SHOWN = 6;
 
 /** Load before the first fault, so that the pools are open and the code is warm. */
 const WARM_UP_MS = 4_000;
@@ -177,7 +202,8 @@ async function run(
   const stepDeadlineMs = Number(SETTINGS.STEP_DEADLINE_MS);
   recorder.record({ type: 'plan', seed, minutes, attentionAfterMs, stepDeadlineMs });
   // Plan spare orders, because the faults can overrun and must not hit an idle product.
-  const count = Math.ceil((minutes + SPARE_MINUTES) * 60 * ordersPerSecond + leastOrders);
+  const plannedMinutes = minutes + SPARE_MINUTES + overtimeMinutes;
+  const count = Math.ceil(plannedMinutes * 60 * ordersPerSecond + leastOrders);
   const plan = planOrders(seed, count, ordersPerSecond, product.stripe !== undefined);
   const clients = createClients(product, recorder, plan, seed);
   const receiver = await openReceiver(product, recorder, seed);
@@ -193,7 +219,9 @@ async function run(
     say,
   );
   const operator = createOperator(product, clients, seed);
-  await stockUp(product, Math.max(leastOrders, minutes * 60 * ordersPerSecond));
+  const coverage = createCoverageWatch(context, recorder.entries, operator);
+  const expectedRate = holdsBack ? HELD_BACK_RATE : ordersPerSecond;
+  await stockUp(product, Math.max(leastOrders, minutes * 60 * expectedRate));
   product.stripe?.sendEventsTo(product.apis, clients.sendRecorded);
   reviews.start({ product, clients, recorder });
 
@@ -201,13 +229,17 @@ async function run(
     recorder.record({ type: 'phase', name });
     say(`${name}: ${detail}`);
   };
-  const progress = setInterval(() => say(progressOf(clients, nemesis.count())), 10_000);
+  const ordering = new AbortController();
+  const progress = setInterval(() => {
+    say(progressOf(clients, nemesis.count()));
+    if (overtimeMinutes > 0 && !ordering.signal.aborted) say(gapsOf(coverage.missing()));
+  }, 10_000);
   const watching = new AbortController();
   const watched = operator.watch(watching.signal);
   try {
-    phase('warm-up', `${ordersPerSecond} orders per second, no faults`);
-    const ordering = new AbortController();
-    const played = clients.play(ordering.signal);
+    phase('warm-up', `${holdsBack ? 'up to ' : ''}${ordersPerSecond} orders per second, no faults`);
+    const played = clients.play(ordering.signal, holdsBack);
+    const forecast = overtimeMinutes > 0 && coverage.watch(ordering.signal);
     await sleep(WARM_UP_MS);
     phase('faults', 'all faults, several at a time');
     // Avoid AbortSignal.timeout: inside AbortSignal.any, Node 20 may collect it before it fires.
@@ -216,19 +248,23 @@ async function run(
     interrupted.signal.addEventListener('abort', () =>
       [injecting, loading].forEach((one) => one.abort()),
     );
-    const hasEnough = (): boolean =>
-      clients.orders.filter((order) => order.begun).length >= leastOrders;
+    const hasEnough = (): boolean => clients.placed() >= leastOrders;
     setTimeout(() => {
       injecting.abort();
       void tryUntil(hasEnough, Infinity, 500).then(() => loading.abort());
     }, minutes * 60_000);
     product.stripe?.startFaults(clients.ended);
-    await Promise.race([
-      nemesis.run(injecting.signal, loading.signal),
-      once(interrupted.signal, 'abort'),
-    ]);
+    const inject = async (): Promise<void> => {
+      await nemesis.run(injecting.signal, loading.signal);
+      if (overtimeMinutes === 0) return;
+      phase('overtime', `until no case is missing, for at most ${overtimeMinutes} min`);
+      const endMs = performance.now() + overtimeMinutes * 60_000;
+      const isTimeUp = (): boolean => interrupted.signal.aborted || performance.now() > endMs;
+      await runUntilCovered(nemesis, coverage, isTimeUp);
+    };
+    await Promise.race([inject(), once(interrupted.signal, 'abort')]);
     ordering.abort();
-    await played;
+    await Promise.all([played, forecast]);
     interrupted.signal.throwIfAborted();
 
     phase('healing', 'all faults are removed');
@@ -247,6 +283,7 @@ async function run(
     await closeAll(temporal, recorder, say);
   } finally {
     clearInterval(progress);
+    ordering.abort();
     watching.abort();
     await watched;
     await receiver.close();
@@ -268,15 +305,15 @@ async function run(
   const calls = [...payment.seen(), ...inventory.seen()];
   return {
     violations: check(recorder.entries),
-    missing: [
-      ...missingCoverage(recorder.entries, clients.orders, calls),
-      ...missingStepCoverage(recorder.entries),
-      ...Object.entries(changes).flatMap(([what, count]) => (count === 0 ? what : [])),
-      ...WORKFLOW_TYPES.filter((type) => !replayed.has(type)).map((type) => `a ${type} to replay`),
-      ...(product.stripe?.missingCoverage() ?? []),
-    ],
+    missing: missingInRun({
+      journal: recorder.entries,
+      orders: clients.orders,
+      calls,
+      workflowTypes: replayed,
+      stripe: product.stripe,
+    }),
     counts: {
-      keys: clients.orders.filter(({ begun: isBegun }) => isBegun).length,
+      keys: clients.placed(),
       refundKeys: [...clients.refunds.keys.values()].flat().length,
       webhooks: recorder.entries.filter(({ type }) => type === 'webhook').length,
       requests: recorder.entries.filter(({ type }) => type === 'invoke').length,
@@ -305,6 +342,12 @@ function progressOf(clients: Clients, faults: number): string {
   return `${started.length} orders: ${confirmed} confirmed, ${ended - confirmed} declined or compensated, ${open} open; ${faults} faults`;
 }
 
+function gapsOf(missing: readonly string[]): string {
+  if (missing.length === 0) return '  no case is missing';
+  const more = missing.length > MISSING_SHOWN ? '; …' : '';
+  return `  ${missing.length} missing: ${missing.slice(-MISSING_SHOWN).join('; ')}${more}`;
+}
+
 async function report(
   { violations, missing, counts }: Result,
   product: Product,
@@ -319,7 +362,7 @@ async function report(
     say(`BROKEN ${invariant}: ${what}  [${orderIds.slice(0, 3).join(', ')}]`);
   }
   if (violations.length > shown.length) say(`… and ${violations.length - shown.length} more`);
-  if (values.faults === '') for (const what of missing) say(`NOT SEEN: ${what}`);
+  if (hasAllFaults) for (const what of missing) say(`NOT SEEN: ${what}`);
   if (violations.length > 0 || missing.length > 0) {
     await keepEvidence(evidence, journalFile, recorder.entries, violations, product, temporal);
     say(`evidence: ${evidence}`);

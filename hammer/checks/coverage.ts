@@ -1,11 +1,27 @@
 import type { ClientOrder } from '../clients.js';
 import type { SeenCall } from '../downstream.js';
 import { LANES } from '../faults/faults.js';
+import { WORKFLOW_TYPES } from '../faults/workflows.js';
 import type { Entry, Journal, OrderDocument } from '../journal.js';
+import type { Stripe } from '../stripe.js';
 import { ENDS, factsOf, isOfRefund, isDashboardRefund, MONEY_KEPT } from './facts.js';
+import { missingStepCoverage } from './shop-steps.js';
 
 /** The share of plain orders that must be confirmed. With fewer, the run tests too little. */
 const LEAST_CONFIRMED = 0.6;
+
+export const AUDIT_DIFFERENCES = 'differences that the audit found';
+
+export const faultCase = (name: string): string => `the fault ${name} while an order was in flight`;
+
+interface Observed {
+  readonly journal: Journal;
+  readonly orders: readonly ClientOrder[];
+  readonly calls: readonly SeenCall[];
+  /** The types of which Temporal has a history. */
+  readonly workflowTypes: ReadonlySet<string>;
+  readonly stripe: Pick<Stripe, 'missingCoverage'> | undefined;
+}
 
 /**
  * Lists the cases that a run did not cover. A passing run proves nothing if no fault hit an order,
@@ -13,6 +29,21 @@ const LEAST_CONFIRMED = 0.6;
  *
  * @returns one line per missing case. A run with any is invalid.
  */
+export function missingInRun(observed: Observed): readonly string[] {
+  const { journal, orders, calls, workflowTypes, stripe } = observed;
+  const changes = stripe ? countChanges(journal) : {};
+  return [
+    ...missingCoverage(journal, orders, calls),
+    ...missingStepCoverage(journal),
+    ...Object.entries(changes).flatMap(([what, count]) => (count === 0 ? what : [])),
+    ...WORKFLOW_TYPES.filter((type) => !workflowTypes.has(type)).map(
+      (type) => `a ${type} to replay`,
+    ),
+    ...(stripe?.missingCoverage() ?? []),
+  ];
+}
+
+/** Lists the missing faults, responses, outcomes and calls. Every mode needs these. */
 export function missingCoverage(
   journal: Journal,
   orders: readonly ClientOrder[],
@@ -28,7 +59,7 @@ export function missingCoverage(
     ),
   );
   for (const { name } of Object.values(LANES).flat()) {
-    demand(`the fault ${name} while an order was in flight`, injected.has(name));
+    demand(faultCase(name), injected.has(name));
   }
   const responses = journal.flatMap((entry) => (entry.type === 'ok' ? [entry] : []));
   for (const [what, pattern] of RESPONSES) {
@@ -94,9 +125,8 @@ export function countChanges(journal: Journal): Readonly<Record<string, number>>
       ({ hasFailedCompensation, listedRefunds }) =>
         hasFailedCompensation && listedRefunds.length > 0,
     ).length,
-    'differences that the audit found': audits.flatMap(({ rows }) =>
-      rows.filter(({ differences }) => differences),
-    ).length,
+    [AUDIT_DIFFERENCES]: audits.flatMap(({ rows }) => rows.filter(({ differences }) => differences))
+      .length,
   };
 }
 

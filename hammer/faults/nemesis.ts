@@ -16,6 +16,16 @@ const AT_A_TIME = 3;
 /** A fault that missed gets two more chances. After that, it shows up as missing coverage. */
 const MAX_ROUNDS_MISSED = 3;
 
+/** Many of a service's faults cancel one order. On a slow machine, too few would be confirmed without a gap. */
+const ORDERS_BETWEEN_FAULTS = 10;
+
+/** How often a lane without a fault to inject looks again. */
+const IDLE_MS = 200;
+
+const LANE_NAMES = Object.keys(LANES) as LaneName[];
+
+const isOfService = (lane: LaneName): boolean => lane === 'payment' || lane === 'inventory';
+
 export interface Nemesis {
   /**
    * Injects random faults until `signal` aborts. Every fault runs once, even if that takes longer.
@@ -24,6 +34,12 @@ export interface Nemesis {
    * running.
    */
   readonly run: (signal: AbortSignal, forServices?: AbortSignal) => Promise<void>;
+  /**
+   * Repeats the faults that are needed. A service lane that has none injects a random fault every few orders.
+   *
+   * @param isNeeded gets a fault's name.
+   */
+  readonly goOn: (isNeeded: (fault: string) => boolean, isOver: () => boolean) => Promise<void>;
   readonly count: () => number;
 }
 
@@ -32,7 +48,7 @@ export interface Nemesis {
  * one lane run in turn, because they would interfere: a killed service forgets its injected faults.
  * Faults of different lanes can overlap.
  *
- * @param calmMs the longest pause between two faults of a lane.
+ * @param maxPauseMs the longest pause between two faults of a lane.
  * @param wanted selects the faults by name.
  */
 export function createNemesis(
@@ -96,12 +112,37 @@ export function createNemesis(
     }
   }
 
+  async function extendLane(
+    name: LaneName,
+    isNeeded: (fault: string) => boolean,
+    isOver: () => boolean,
+  ): Promise<void> {
+    const random = createRandom(seed, `faults/${name}/overtime`);
+    const faults: readonly PlannedFault[] = LANES[name];
+    let placedAtLastFault = context.clients.placed();
+    while (!isOver()) {
+      const placedSince = context.clients.placed() - placedAtLastFault;
+      const others = isOfService(name) && placedSince >= ORDERS_BETWEEN_FAULTS ? faults : [];
+      const needed = faults.filter((fault) => isNeeded(fault.name));
+      const [fault] = random.shuffled(needed.length > 0 ? needed : others);
+      if (fault !== undefined) {
+        await semaphore.take();
+        await cause(fault, random).finally(semaphore.pass);
+        placedAtLastFault = context.clients.placed();
+      }
+      await sleep(IDLE_MS);
+    }
+  }
+
   return {
     count: () => count,
     run: async (signal, forServices = signal) => {
-      const endOf = (name: string): AbortSignal =>
-        name === 'payment' || name === 'inventory' ? forServices : signal;
-      await Promise.all(Object.keys(LANES).map((name) => runLane(name as LaneName, endOf(name))));
+      await Promise.all(
+        LANE_NAMES.map((name) => runLane(name, isOfService(name) ? forServices : signal)),
+      );
+    },
+    goOn: async (isNeeded, isOver) => {
+      await Promise.all(LANE_NAMES.map((name) => extendLane(name, isNeeded, isOver)));
     },
   };
 }

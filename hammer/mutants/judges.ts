@@ -35,7 +35,8 @@ export async function judgeByHammer(
   const file = join(folder, 'report.json');
   for (const seed of [firstSeed, `${firstSeed}-again`]) {
     const args = ['--import=tsx', script, '--product', folder, '--seed', seed, '--report', file];
-    args.push('--faults', faults, '--minutes', String(minutes));
+    // Some bugs are races, so a slow machine must not get fewer orders.
+    args.push('--faults', faults, '--minutes', String(minutes), '--rate', '5');
     args.push('--evidence', join(folder, 'evidence'));
     const { code, report } = await runForReport(args, folder, file);
     if (code === HAMMER.broken)

@@ -28,4 +28,25 @@ describe('a hammer fault', () => {
     assert.deepEqual([...missing, isMissing()], [true, true, false]);
     await journal.close();
   });
+
+  it('runs in overtime only while it is needed', async () => {
+    const journal = openJournal(devNull);
+    const killed: string[] = [];
+    const end: Product['end'] = async (role, _signal, markStart) => {
+      await markStart?.();
+      killed.push(role);
+    };
+    const clients = { inFlight: () => 1, placed: () => 0 } as Clients;
+    const context = { product: { end }, clients } as FaultContext;
+    const nemesis = createNemesis('seed', context, journal, 0, /./, () => undefined);
+
+    await nemesis.goOn(
+      (fault) => fault === 'kill:worker',
+      () => killed.length === 2,
+    );
+
+    assert.deepEqual(killed, ['worker', 'worker']);
+    assert.equal(nemesis.count(), 2);
+    await journal.close();
+  });
 });
