@@ -1,5 +1,6 @@
 /** Holds back new orders while the product is behind, so that a slow machine gets fewer of them. */
-import type { ClientOrder } from './clients.js';
+import type { Wire } from './http.js';
+import type { PlannedOrder } from './plan.js';
 import { tryUntil } from './until.js';
 
 /** Enough to keep two cores busy, and few enough that one core meets the steps' deadlines. */
@@ -11,6 +12,11 @@ const MAX_OPEN = 8;
  */
 const MAX_HOLD_MS = 3_000;
 
+interface PlayingOrder {
+  readonly planned: PlannedOrder;
+  readonly final: Wire | undefined;
+}
+
 /**
  * Waits until few enough orders are open. A pending payment does not count, because it waits for its customer.
  *
@@ -18,10 +24,10 @@ const MAX_HOLD_MS = 3_000;
  * @returns how long it has waited, in ms.
  */
 export async function holdBack(
-  playing: () => Iterable<ClientOrder>,
+  playing: () => Iterable<PlayingOrder>,
   maxHoldMs = MAX_HOLD_MS,
 ): Promise<number> {
-  const isOpen = ({ final, planned }: ClientOrder): boolean =>
+  const isOpen = ({ final, planned }: PlayingOrder): boolean =>
     final === undefined && planned.customer === undefined;
   const hasRoom = (): boolean => [...playing()].filter(isOpen).length < MAX_OPEN;
   if (hasRoom()) return 0;
