@@ -26,6 +26,9 @@ export const overdueAdvice = (subject: 'order' | 'refund'): string =>
 const STOPPED_ADVICE =
   'The order has stopped, because its workflow keeps failing. A developer must deploy a fix or the previous build, and the order then resumes. Do not pay by hand.';
 
+/** The error of a build that is older than its order. The order's repair would stop with the same one. */
+const BUILD_IS_TOO_OLD = /This build .*has no (?:step|input version)/;
+
 /**
  * What to do about an order with a `workflowError`. A cancel replaces its workflow with a repair. An order that is
  * compensating or has a cancel request gets that repair anyway, so a cancel would change nothing.
@@ -33,8 +36,9 @@ const STOPPED_ADVICE =
 export function stoppedAdvice({
   status,
   cancelRequest,
-}: Pick<OrderDocument, 'status' | 'cancelRequest'>): string {
-  return status === 'processing' && cancelRequest === null
+  workflowError = '',
+}: Pick<OrderDocument, 'status' | 'cancelRequest' | 'workflowError'>): string {
+  return status === 'processing' && cancelRequest === null && !BUILD_IS_TOO_OLD.test(workflowError)
     ? `${STOPPED_ADVICE} If the customer cannot wait, cancel the order. That refunds any charge.`
     : STOPPED_ADVICE;
 }

@@ -10,6 +10,8 @@ import type { OrderDocument } from '../../src/orders/documents.js';
 import { documentOfRefund } from '../../src/orders/refund-documents.js';
 import { withPayment } from '../../src/orders/store/order-rows.js';
 import type { StepRecord } from '../../src/saga/common/index.js';
+import { stepOf } from '../../src/saga/common/index.js';
+import { orderSaga } from '../../src/workflows/order-saga.js';
 import { CONFIRMED, evidenceOf, SOLD_OUT } from './evidence.js';
 
 const UI = { namespace: 'default', temporalUiUrl: undefined };
@@ -66,6 +68,17 @@ describe('the CLI’s advice for a stopped order', () => {
 
   it('says that a cancel refunds an order that is processing', () => {
     assert.match(adviceFor({ status: 'processing' }) ?? '', /cancel the order\. That refunds/);
+  });
+
+  it('offers no cancel if the build lacks the step, because the repair would stop too', () => {
+    assert.throws(
+      () => stepOf(orderSaga, 'newer-step'),
+      ({ message }: Error) => {
+        const advice = adviceFor({ status: 'processing', workflowError: message });
+        assert.match(advice ?? '', /has stopped.*Do not pay by hand\.$/);
+        return true;
+      },
+    );
   });
 
   for (const [what, fields] of [
