@@ -127,9 +127,9 @@ export function statementsFor(table: SagaTable<unknown>) {
       ended as (
         ${insertRow(1, {
           steps: '$5',
-          status: `case when key_is_taken then 'compensating' else $7 end`,
-          decision: `case when key_is_taken then 'undo' else choice end`,
-          reason: 'case when key_is_taken then $16 else $6 end',
+          status: `case when wanted.key_is_taken then 'compensating' else $7 end`,
+          decision: `case when wanted.key_is_taken then 'undo' else wanted.choice end`,
+          reason: 'case when wanted.key_is_taken then $16 else $6 end',
         })} cross join wanted
         on conflict (${id}) do update set (decision, reason, status, steps, updated_at) = (
           select
