@@ -31,6 +31,12 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     edits: [{ file: MONEY, find: 'amountRefunded - amountPending', replace: 'amountRefunded' }],
   },
   {
+    name: 'a refund cap without its lock',
+    mistake: 'a transaction sees the refunds that others are adding',
+    tests: GUARDS,
+    edits: [{ file: STORE, find: ' for no key update`', replace: '`' }],
+  },
+  {
     name: 'a refund cap at the default isolation',
     mistake: 'every database defaults to read committed',
     tests: GUARDS,

@@ -259,19 +259,6 @@ export const SAGA_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: 'a refund cap without its lock',
-    mistake: 'a transaction sees the refunds that others are adding',
-    faults: 'kill:api$',
-    minutes: 1,
-    edits: [
-      {
-        file: 'src/orders/store/refunds.ts',
-        find: ' for no key update`',
-        replace: '`',
-      },
-    ],
-  },
-  {
     name: 'a pending payment taken for a success',
     mistake: 'any 2xx means paid',
     faults: 'kill:api$',

@@ -13,11 +13,13 @@ import { createRefundStore } from '../../src/orders/store/refunds.js';
 import type { RefundStore } from '../../src/orders/store/refunds.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { digestOf } from '../../src/saga/client/index.js';
+import type { Queryable } from '../../src/util/queryable.js';
 import { startServer } from '../support/local-server.js';
 import { anOrder, boundRefunds } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { sharedTemporal } from '../support/temporal.js';
+import { until } from '../support/until.js';
 
 /** A refund's status, its decision, and the state of its step `refund`. */
 const STATES = {
@@ -50,11 +52,12 @@ describe('the guards of a refund of an order of 1000', () => {
     amount: number,
     is: keyof typeof STATES,
     items?: object[] | 'all',
+    db: Queryable = database.pool,
   ): Promise<string> {
     const id = `REF-${randomUUID()}`;
     const [status, decision, state] = STATES[is];
     const steps = [{ name: 'refund', key: `${id}:refund`, state, compensationState: 'none' }];
-    await database.pool.query(
+    await db.query(
       `insert into order_refunds
          (refund_id, workflow_id, order_id, tenant, amount_minor, currency, restock, plan, status, decision, steps, items)
        values ($1, $1, $2, 'demo', $3, 'JPY', $7, '{refund}', $4, $5, $6, $8)`,
@@ -213,6 +216,33 @@ describe('the guards of a refund of an order of 1000', () => {
       assert.deepEqual([await ask(600), await ask(601)], ['admitted', 'refund-exceeds-charge']);
     } finally {
       payment.close();
+    }
+  });
+
+  it('wait for a refund that another request is still adding, and then see it', async () => {
+    await database.pool.query(
+      `insert into orders (order_id, tenant, workflow_id, amount_minor, currency, items, payment_method, status, decision)
+       values ($1, 'demo', $1, 1000, 'JPY', '[]', 'pm_ok', 'confirmed', 'keep')`,
+      [order.id],
+    );
+    const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
+    const [first, second] = [await database.pool.connect(), await database.pool.connect()];
+    try {
+      await first.query('begin');
+      await store.lockOfOrder(first, 'demo', order.id);
+      await addRefund(800, 'pending', undefined, first);
+
+      let hasRead = false;
+      const reading = store.lockOfOrder(second, 'demo', order.id).finally(() => (hasRead = true));
+      await until(async () => hasRead || (await database.pool.query(waiters)).rowCount === 1);
+      await first.query('commit');
+
+      assert.deepEqual(
+        (await reading).map(({ input }) => input.amountMinor),
+        [800],
+      );
+    } finally {
+      for (const connection of [first, second]) connection.release(true);
     }
   });
 
