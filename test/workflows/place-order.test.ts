@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
 import pLimit from 'p-limit';
+import { stoppedAdvice } from '../../src/client/advice.js';
 import { hasCompensation } from '../../src/workflows/order-saga.js';
 import { isAddedActivity } from '../support/added-steps.js';
 import { expectBug } from '../support/bugs.js';
@@ -322,9 +323,13 @@ describe('placeOrder', () => {
           args: [{ ...input, ...change }],
         });
 
-        assert.match(await taskFailureOf(handle), message);
+        const workflowError = await taskFailureOf(handle);
 
+        assert.match(workflowError, message);
         assert.deepEqual(seen.calls, []);
+        // The repair stops too, so support must not be told that a cancel refunds the customer.
+        const advice = stoppedAdvice({ status: 'processing', cancelRequest: null, workflowError });
+        assert.doesNotMatch(advice, /cancel/);
         await handle.terminate('the test is over');
       });
     }
