@@ -3,7 +3,16 @@ import { nameOf } from '../phase.js';
 import type { Phase } from '../phase.js';
 import { figure, perRound } from '../results.js';
 import type { Failure, Results, Row } from '../results.js';
-import { DELAYS_MS, FEW, MANY, orders, REPLAYS, shop, soldOut } from '../systems/catalog.js';
+import {
+  CONTENDERS,
+  DELAYS_MS,
+  FEW,
+  MANY,
+  orders,
+  REPLAYS,
+  shop,
+  soldOut,
+} from '../systems/catalog.js';
 import type { SystemName } from '../systems/catalog.js';
 import { number, paragraph, table } from './markdown.js';
 
@@ -98,6 +107,9 @@ function shopTable(rows: readonly Row[]): string {
 }
 
 function soldOutTable(rows: readonly Row[]): string {
+  const sellers = SHOWN.filter(([system]) =>
+    CONTENDERS[system].phases.some(({ scenario }) => scenario === 'sold-out'),
+  );
   const refundDelay = (system: SystemName, inFlight: number): string =>
     percentiles(
       figure(rows, system, soldOut(inFlight), (row) => row.refundMs?.p50),
@@ -112,7 +124,7 @@ function soldOutTable(rows: readonly Row[]): string {
       'CPU ms',
       ...[FEW, MANY].map((inFlight) => `Charge to refund, ${inFlight} in flight`),
     ],
-    SHOWN.filter(([system]) => system !== 'samples').map(([system, name]) => [
+    sellers.map(([system, name]) => [
       name,
       ...(['perSecond', 'calls', 'actions', 'cpuMs'] as const).map((cost) =>
         number(figure(rows, system, soldOut(MANY), (row) => row[cost])),
