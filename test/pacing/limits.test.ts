@@ -161,7 +161,7 @@ describe('a service that recovers behind a window that counts rejected calls', (
     });
 
     atMost(cancelled(steps), 30);
-    assert.ok(steps.every(({ wasSent }) => wasSent));
+    assert.ok(steps.every(({ calls }) => calls > 0));
   });
 });
 

@@ -41,7 +41,8 @@ export interface Step {
 export interface EndedStep extends Step {
   readonly isDone: boolean;
   readonly elapsedMs: number;
-  readonly wasSent: boolean;
+  /** How many calls the service got for this step. */
+  readonly calls: number;
 }
 
 export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -94,7 +95,7 @@ async function run(scenario: Scenario) {
   const queue = createTaskQueue<Worker>();
   const retried = new Set<string>();
   const stepsByKey = new Map(scenario.steps.map((step) => [step.key, step]));
-  const sent = new Set<string>();
+  const calls = new Map<string, number>();
   let rejections = 0;
 
   for (let n = 0; n < POLLS; n += 1) for (const worker of workers) void poll(worker);
@@ -105,7 +106,7 @@ async function run(scenario: Scenario) {
         ...step,
         isDone: await (step.isCompensation ? compensate : runStep)(step),
         elapsedMs: performance.now() - step.atMs,
-        wasSent: sent.has(step.key),
+        calls: calls.get(step.key) ?? 0,
       };
     }),
   );
@@ -169,7 +170,7 @@ async function run(scenario: Scenario) {
     };
     const send = async () => {
       await hop();
-      sent.add(key);
+      calls.set(key, (calls.get(key) ?? 0) + 1);
       const isServed = await serve(key);
       if (!isServed) rejections += 1;
       return { status: isServed ? 201 : 429, retryAfterMs: RETRY_AFTER_MS } as never;
