@@ -164,15 +164,7 @@ export async function startStack(
         process.kill(parent.pid, 'SIGCONT');
       }
     },
-    whileTemporalIsSuspended: async (act) => {
-      const temporal = await stack.pid('temporal');
-      process.kill(temporal, 'SIGSTOP');
-      try {
-        return await act();
-      } finally {
-        process.kill(temporal, 'SIGCONT');
-      }
-    },
+    whileTemporalIsSuspended: async (act) => whileSuspended(await stack.pid('temporal'), act),
     killAll: async () => {
       // A set, because the API and the worker may be one process.
       const pids = new Set(pidsOf(await stackOf(base.DATA_DIR)));
@@ -189,7 +181,9 @@ export async function startStack(
       await stack.startAgain();
     },
     loseTemporal: async () => {
-      if (clusterPid() !== undefined) return forgetEverything(stack.temporal);
+      if (clusterPid() !== undefined) {
+        return whileSuspended(await stack.pid('worker'), () => forgetEverything(stack.temporal));
+      }
       const pid = await stack.pid('temporal');
       await stack.whileDown('temporal', async () => {
         for (const end of ['', '-wal', '-shm']) {
@@ -244,18 +238,31 @@ function clusterPid(): number | undefined {
   return pid === undefined ? undefined : Number(pid);
 }
 
+async function whileSuspended<T>(pid: number, act: () => Promise<T>): Promise<T> {
+  process.kill(pid, 'SIGSTOP');
+  try {
+    return await act();
+  } finally {
+    process.kill(pid, 'SIGCONT');
+  }
+}
+
 /**
- * Empties a namespace, as the loss of its database would. Workflows that start later stay, because the worker
- * restores its Schedule and restarts lost orders during the deletion.
+ * Empties a namespace, as the loss of its database would. No worker may run meanwhile: Temporal terminates an open
+ * workflow before it deletes it, and the reconciler compensates an order whose workflow is terminated.
  */
 async function forgetEverything(client: Client): Promise<void> {
   const query = `StartTime <= "${new Date().toISOString()}"`;
   for await (const { scheduleId } of client.schedule.list()) {
     await client.schedule.getHandle(scheduleId).delete();
   }
+  const workflowIdsByRun = new Map<string, string>();
   // Visibility lags: it may omit a new workflow, and still list a deleted one.
   await until(async () => {
     for await (const { workflowId, runId } of client.workflow.list({ query })) {
+      workflowIdsByRun.set(runId, workflowId);
+    }
+    for (const [runId, workflowId] of workflowIdsByRun) {
       await client.workflowService
         .deleteWorkflowExecution({
           namespace: client.options.namespace,
@@ -263,9 +270,10 @@ async function forgetEverything(client: Client): Promise<void> {
         })
         .catch((error: unknown) => {
           if (!isUnknownToTemporal(error)) throw error;
+          workflowIdsByRun.delete(runId);
         });
     }
-    return (await client.workflow.count(query)).count === 0;
+    return workflowIdsByRun.size === 0 && (await client.workflow.count(query)).count === 0;
   });
 }
 
