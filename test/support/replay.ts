@@ -52,6 +52,8 @@ let replays = 0;
 async function thenRemoveHooks<T>(replaying: () => Promise<T>): Promise<T> {
   // A replay reports these itself, with the history's name.
   expectBug(/Nondeterminism/);
+  // A task that never completed, as in a terminated run, is run as a new one, and a replay has no activities.
+  expectBug(/Local activity of type '\w+' not registered on worker/);
   replays += 1;
   try {
     return await replaying();

@@ -40,6 +40,18 @@ describe('replay of stored histories', () => {
     );
   });
 
+  it('replays an order that was terminated before its first task, which has a local activity', async () => {
+    const [started, scheduled] = (await load('de654b5/confirmed.json')).events;
+    const terminated = {
+      eventId: '3',
+      eventTime: scheduled!['eventTime'],
+      eventType: 'EVENT_TYPE_WORKFLOW_EXECUTION_TERMINATED',
+      workflowExecutionTerminatedEventAttributes: {},
+    };
+
+    await replay('untraced', { events: [started, scheduled, terminated] });
+  });
+
   it('fails if the workflow would do something else', async () => {
     const history = await load(files.find((name) => name.endsWith('/out-of-stock.json'))!);
     const refund = history.events.find((event) => event['activityTaskScheduledEventAttributes']);
