@@ -41,7 +41,7 @@ describe('replay of stored histories', () => {
   });
 
   it('replays an order that was terminated before its first task, which has a local activity', async () => {
-    const [started, scheduled] = (await load('de654b5/confirmed.json')).events;
+    const [started, scheduled] = (await load('after-0.1.0/confirmed.json')).events;
     const terminated = {
       eventId: '3',
       eventTime: scheduled!['eventTime'],
