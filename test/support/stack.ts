@@ -156,13 +156,10 @@ export async function startStack(
     whileDown: async (name, act) => {
       const pid = await stack.pid(name);
       const { launcher: parent } = await stackOf(base.DATA_DIR);
-      process.kill(parent.pid, 'SIGSTOP');
-      try {
+      return whileSuspended(parent.pid, () => {
         process.kill(pid, 'SIGKILL');
-        return await act();
-      } finally {
-        process.kill(parent.pid, 'SIGCONT');
-      }
+        return act();
+      });
     },
     whileTemporalIsSuspended: async (act) => whileSuspended(await stack.pid('temporal'), act),
     killAll: async () => {
