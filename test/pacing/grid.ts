@@ -93,8 +93,8 @@ const LEAST_RATES = {
 const SMALL_CATALOG_SHARE = 0.7;
 
 /**
- * A longer run of 429s cancels an order, however crowded the service is (docs/backlogs.md). At a counting window, one
- * of a cell's orders has such a run on a few seeds.
+ * A longer run of 429s cancels an order, however crowded the service is (docs/backlogs.md). At a counting window with
+ * the small catalog, one of a cell's orders has such a run on a few seeds.
  */
 const UNLUCKY_RUN = 30;
 
@@ -115,7 +115,7 @@ export function itHolds(cells: readonly Cell[]): void {
       } else if (shape !== 'a block') {
         const isMisleading = shape === 'a counting window' && cart === 'three of six items';
         const least = LEAST_RATES[shape][workers - 1]! * (isMisleading ? SMALL_CATALOG_SHARE : 1);
-        const unlucky = shape === 'a counting window' ? Math.min(result.cancelledUnlucky, 1) : 0;
+        const unlucky = isMisleading ? Math.min(result.cancelledUnlucky, 1) : 0;
         assert.equal(result.cancelled, unlucky, figures);
         assert.ok(result.servedRate >= least, figures);
       }
