@@ -5,6 +5,7 @@ import { startShopServices } from '../../hammer/shop-services.js';
 import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-services.js';
 import { tokenBucket } from '../../hammer/token-bucket.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
+import { ATTEMPT_OVERHEAD_MS, FIRST_BACKOFF_MS } from '../../src/saga/common/index.js';
 import { ended } from '../support/money.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
@@ -17,7 +18,14 @@ const ORDER = {
   paymentMethod: 'pm_card_visa',
   items: [{ sku: 'DEFAULT', quantity: 1 }],
 };
-const DEADLINE_MS = 6_000;
+const TIMEOUT_MS = 4_000;
+/**
+ * The deadline holds two whole attempts, because it also applies to the steps that a test does not limit. A busy machine
+ * can pause a process for longer than one timeout.
+ */
+const DEADLINE_MS = 2 * (TIMEOUT_MS + ATTEMPT_OVERHEAD_MS + FIRST_BACKOFF_MS);
+/** At one order per second, so many take more than three deadlines. */
+const SALE_ORDERS = (3 * DEADLINE_MS) / 1_000 + 4;
 const PAID = { charges: 1, charged: 3_000, refunded: 0, held: 0, open: 0 };
 
 describe('a service at its limit', () => {
@@ -58,8 +66,9 @@ describe('a service at its limit', () => {
   async function assertAllConfirmed(ids: readonly string[]): Promise<void> {
     for (const id of ids) {
       await ended(stack, id);
-      const { status, reason } = await read(id);
-      assert.deepEqual([status, stripe.moneyOf(id)], ['confirmed', PAID], reason ?? '');
+      const { status, reason, steps } = await read(id);
+      const why = JSON.stringify({ reason, steps });
+      assert.deepEqual([status, stripe.moneyOf(id)], ['confirmed', PAID], why);
     }
   }
 
@@ -81,7 +90,7 @@ describe('a service at its limit', () => {
       STRIPE_SECRET_KEY: stripe.secretKey,
       STRIPE_API_URL: stripe.url,
       SPLIT_ROLES: 'off',
-      STEP_TIMEOUT_MS: '4000',
+      STEP_TIMEOUT_MS: String(TIMEOUT_MS),
       STEP_DEADLINE_MS: String(DEADLINE_MS),
     });
     otherApi = await stack.startApi({ STEP_EXECUTION: 'local', PAYMENT_CAPTURE: 'manual' });
@@ -100,7 +109,7 @@ describe('a service at its limit', () => {
     await assertAllConfirmed([earlier]);
     stripe.setRateLimit({ perSecond: 2 });
 
-    const ids = await placeMany(24);
+    const ids = await placeMany(SALE_ORDERS);
     const refund = await stack.send(`/orders/${earlier}/refunds`, {
       headers: { 'idempotency-key': 'refund' },
       body: { amount: 100 },
@@ -117,13 +126,13 @@ describe('a service at its limit', () => {
   it('confirms orders with local steps and manual capture at Stripe’s limit', async () => {
     stripe.setRateLimit({ perSecond: 1, isPerEndpoint: true });
 
-    await assertAllConfirmed(await placeMany(10, { api: otherApi }));
+    await assertAllConfirmed(await placeMany(SALE_ORDERS / 2, { api: otherApi }));
   });
 
   it('refunds no charged order for a limited step, while its check’s rejections go on', async () => {
     const mayCall = tokenBucket(1);
     limitStep('label', () => !mayCall());
-    const ids = await placeMany(22);
+    const ids = await placeMany(SALE_ORDERS);
     await until(() => ids.every((id) => stripe.moneyOf(id).charges === 1));
     const limiting = behaviorOf;
     behaviorOf = (call) => (call.name === 'fraud' ? 'rejects' : limiting(call));
