@@ -226,7 +226,8 @@ describe('the forgiving search', () => {
       await migratorOf(tx, MIGRATIONS).migrate('14');
       await tx.query('begin; delete from claims');
       const migrated = migrate('orders', url);
-      const waiting = `select from pg_locks where relation = 'claims'::regclass and not granted`;
+      // The migration sleeps between its tries for the lock, and every poll may fall into such a pause.
+      const waiting = `select from pg_stat_activity where datname = current_database() and wait_event in ('relation', 'PgSleep')`;
       await until(async () => (await pool.query(waiting)).rowCount === 1);
 
       const id = await insertOrder(tx as unknown as pg.Pool, 'shop');
