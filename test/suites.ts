@@ -154,6 +154,7 @@ const SUITES = {
       'repo/docs/tutorial-files',
       'repo/image-files',
       'repo/module-state',
+      'repo/unhandled-rejections',
       'services/faults',
       'services/server',
       'services/service-app',

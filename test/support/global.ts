@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
@@ -8,7 +9,7 @@ import { loadApiStart } from './orders.js';
 import { noteTest } from './ran-tests.js';
 import { stopPostgres } from './postgres.js';
 import { SEED } from './seed.js';
-import { noteRunner } from './runner.js';
+import { failRunning, noteRunner } from './runner.js';
 import { stopStack } from './stack.js';
 import { stopTemporal } from './temporal.js';
 
@@ -17,7 +18,21 @@ fc.configureGlobal({ seed: SEED });
 
 export async function mochaGlobalSetup(this: Runner): Promise<void> {
   noteRunner(this);
+  failOnUnhandledRejections();
   await Promise.all([loadApiStart(), watchedBuild]);
+}
+
+/** Mocha ignores an unhandled rejection, which in production ends the process. */
+function failOnUnhandledRejections(): void {
+  // Mocha emits each one a second time.
+  const seen = new WeakSet<Promise<unknown>>();
+  process.on('unhandledRejection', (reason, promise) => {
+    if (seen.has(promise)) return;
+    seen.add(promise);
+    failRunning(
+      new Error(`An unhandled rejection, of this test or an earlier one: ${inspect(reason)}`),
+    );
+  });
 }
 
 /** Runs once after the last test file. The servers are started by the first test that asks for one. */
@@ -28,6 +43,8 @@ export async function mochaGlobalTeardown(): Promise<void> {
     process.exit(1);
   });
   await Promise.all([stopStack(), stopRigs(), stopPostgres(), stopTemporal()]);
+  // Node reports an unhandled rejection only after this tick, and Mocha would exit within it.
+  await setImmediate();
 }
 
 /** If TESTS_RAN_FILE is set, each test is recorded in that file, for `npm run test:named`. */

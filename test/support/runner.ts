@@ -14,6 +14,13 @@ export function isSelected(test: Mocha.Test): boolean {
   return runner?.grepTotal(alone) !== 0;
 }
 
+/** Fails the running test or hook, which goes on. @throws the error before the first test and after the last. */
+export function failRunning(error: Error): void {
+  if (runner?.currentRunnable === undefined || runner.stats?.end !== undefined) throw error;
+  runner.failures += 1;
+  runner.emit('fail', runner.currentRunnable, error);
+}
+
 /** Fails the running test or hook, and prints the report. It skips the `after` hooks, which may wait for a workflow. */
 export function failAndExit(error: Error): never {
   if (runner?.currentRunnable === undefined) throw error;
