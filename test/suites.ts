@@ -146,6 +146,7 @@ const SUITES = {
       'platform/node-version',
       'platform/postgres/migrate',
       'platform/postgres/shared-database',
+      'platform/postgres/table-rights',
       'platform/postgres/tls',
       'platform/postgres/upgrade-level',
       'platform/postgres/url-files',

@@ -1,7 +1,7 @@
 import type pg from 'pg';
 import type { Config } from '../../platform/config.js';
 import { DatabaseClient } from '../../platform/postgres/client.js';
-import { schemaVersions } from '../../platform/postgres/migrate.js';
+import { schemaRights, schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
 import {
   levelOf,
@@ -109,6 +109,16 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Result> {
         'Check whether the URL points to a standby, or default_transaction_read_only is on.',
       );
     }
+    if (has < newest) {
+      return fail(`at version ${has} of ${newest}`, 'Migrate it: npx order-saga migrate.');
+    }
+    const missing = await schemaRights(name, client);
+    if (missing !== undefined) {
+      return fail(
+        missing.problem,
+        `As an administrator, run in this database: ${missing.repairs.join(' ')}`,
+      );
+    }
     if (has === newest && (await lacksTimeout(client))) {
       return warn(
         `at version ${has}, the newest, but behind a pooler or proxy without a statement timeout`,
@@ -116,9 +126,6 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Result> {
       );
     }
     if (has === newest) return ok(`at version ${has}, the newest`);
-    if (has < newest) {
-      return fail(`at version ${has} of ${newest}`, 'Migrate it: npx order-saga migrate.');
-    }
     return warn(
       `at version ${has}, this release knows ${newest}`,
       'A newer release migrated this database. Use that release’s CLI.',

@@ -4,6 +4,8 @@ import type { Migrations } from '../../saga/postgres/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
 import { CONNECT_TIMEOUT_MS } from './pool.js';
+import { giveMissingRights, missingRights } from './table-rights.js';
+import type { MissingRights } from './table-rights.js';
 import { raiseLevel } from './upgrade-level.js';
 import { searchPathParameter } from './url.js';
 
@@ -23,7 +25,8 @@ const NAME_IS_TAKEN = ['42P07', '42710', '42723'];
 const NO_SCHEMA = '3F000';
 
 /**
- * Brings one schema to its newest version. Concurrent and interrupted calls are safe.
+ * Brings one schema to its newest version, and lets the owner of its first table use the others. Concurrent and
+ * interrupted calls are safe.
  *
  * @returns the versions that this call applied.
  */
@@ -48,6 +51,7 @@ export async function migrate(
       // No older process can be using a new database.
       database === 'orders' ? () => raiseLevel(client) : undefined,
     );
+    await giveMissingRights(client, await migrationsOf(database, client), FIRST_TABLES[database]);
     if (database === 'orders') await addOlderOrdersToSearch(client);
     return applied;
   } catch (cause) {
@@ -96,6 +100,13 @@ export async function schemaVersions(
   const has = await migratorOf(client, { ...migrations, versions }).getDatabaseVersion();
   return { has, newest: Math.max(...versions) };
 }
+
+/** Finds what `migrate` would repair in a schema that has its newest version. */
+export const schemaRights = async (
+  database: DatabaseName,
+  client: pg.ClientBase,
+): Promise<MissingRights | undefined> =>
+  missingRights(client, await migrationsOf(database, client), FIRST_TABLES[database]);
 
 /** Several schemas may share a database. The first one has `schema_versions`, and each later one a table of its own. */
 async function migrationsOf(
