@@ -44,6 +44,8 @@ interface Case {
   /** How the charge differs from an untouched one, or the status of a read that fails. Default: refunded in full. */
   readonly charge?: object | number;
   readonly activity?: Partial<Info>;
+  /** Whether Postgres rejects each write of a payment. */
+  readonly isUnstorable?: true;
 }
 
 describe('the check before an order’s commit', () => {
@@ -51,6 +53,13 @@ describe('the check before an order’s commit', () => {
 
   before(async () => {
     database = await createDatabase('orders');
+    await database.pool.query(`
+      create table unstorable (order_id text);
+      create function reject() returns trigger language plpgsql as $$ begin
+        if new.order_id in (table unstorable) then raise 'permission denied'; end if;
+        return new;
+      end $$;
+      create trigger reject before insert or update on order_payments for each row execute function reject()`);
   });
   after(() => database.drop());
 
@@ -63,6 +72,7 @@ describe('the check before an order’s commit', () => {
     const restoreRows = () => orderStore(pool).restore(start, start.record) as Promise<never>;
     if (given.row !== 'lost') await restoreRows();
     if (given.row === 'cancelled') await orderStore(pool).requestCancel(tenant, id);
+    if (given.isUnstorable) await pool.query('insert into unstorable values ($1)', [id]);
     const reads: unknown[] = [];
     const { url, close } = await startServer((request, response) => {
       reads.push(request.url);
@@ -84,18 +94,21 @@ describe('the check before an order’s commit', () => {
     const context = { saga, tenant, id, workflowId, firstRunId: '' };
     const write = { ...context, steps, start: { ...start, ...given.start } };
 
+    let isPostponed = false;
     try {
       const logger = new DefaultLogger('ERROR');
       const activity = new MockActivityEnvironment(given.activity, { logger });
       await activity.run(() => beforeCommit(write, isFirstRun));
     } catch (error) {
       assert.ok(error instanceof ApplicationFailure && !error.nonRetryable);
-      assert.match(error.message, /cannot be read before the commit: .* returned 503/);
-      return 'postponed';
+      const reason = given.isUnstorable ? 'permission denied' : '.* returned 503';
+      assert.match(error.message, new RegExp(`cannot be read before the commit: ${reason}`));
+      isPostponed = true;
     } finally {
       close();
     }
     const { cause } = (await mirror.store.read(id))!.order.cancelledBy;
+    if (cause === undefined && isPostponed) return 'postponed';
     return cause ?? (reads.length > 0 ? 'commits' : 'unread');
   }
 
@@ -105,6 +118,11 @@ describe('the check before an order’s commit', () => {
     scheduledTimestampMs: 0,
     currentAttemptScheduledTimestampMs: ms,
   });
+
+  const UNSTORED_AT_LAST: Case = {
+    isUnstorable: true,
+    activity: retriedFor(LIMITS.stepDeadlineMs),
+  };
 
   const CASES: Record<string, Record<string, Case>> = {
     unread: {
@@ -129,10 +147,13 @@ describe('the check before an order’s commit', () => {
       'two refunds that add up': { charge: refunded(refund(400), refund(600)) },
       'a pending refund': { charge: refunded(refund(1_000, { status: 'pending' })) },
       'a lost run’s compensation': { charge: refunded(refund(1_000, { isCompensation: true })) },
+      'a refund that cannot be stored': { isUnstorable: true },
+      'a refund that cannot be stored for a step deadline': UNSTORED_AT_LAST,
     },
     'payment-disputed': {
       'an open dispute': { charge: disputed('needs_response') },
       'a lost dispute': { charge: disputed('lost') },
+      'a dispute that cannot be stored': { ...UNSTORED_AT_LAST, charge: disputed('lost') },
     },
     commits: {
       'an untouched payment': { charge: {} },
@@ -143,6 +164,10 @@ describe('the check before an order’s commit', () => {
       },
       'an inquiry': { charge: disputed('warning_needs_response') },
       'a charge that the service does not know': { charge: 404 },
+      'a partial refund that cannot be stored for a step deadline': {
+        ...UNSTORED_AT_LAST,
+        charge: refunded(refund(999)),
+      },
       'reads that fail for a step deadline': {
         charge: 503,
         activity: retriedFor(LIMITS.stepDeadlineMs),
@@ -150,6 +175,10 @@ describe('the check before an order’s commit', () => {
     },
     postponed: {
       'a read that fails': { charge: 503, activity: retriedFor(LIMITS.stepDeadlineMs - 1) },
+      'a partial refund that cannot be stored': {
+        isUnstorable: true,
+        charge: refunded(refund(999)),
+      },
       'a late local attempt that fails': {
         charge: 503,
         activity: { ...retriedFor(LIMITS.stepDeadlineMs), isLocal: true },

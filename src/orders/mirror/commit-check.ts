@@ -1,7 +1,9 @@
 /** Reads a slow order's payment before its commit, because the notification of a refund or a dispute can be lost. */
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf } from '../../domain/money-facts.js';
+import { paymentStepOf, withView } from '../../domain/money-facts.js';
 import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
+import { readOf } from '../../domain/outdated-view.js';
+import type { PaymentView } from '../../domain/payment-contract.js';
 import type { Service } from '../../platform/config.js';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.js';
 import type { Orders } from '../bind-orders.js';
@@ -30,7 +32,11 @@ export interface Commit {
   readonly mayRetry: boolean;
 }
 
-/** Requests the order's cancel if its money is gone. @throws Error if the payment cannot be read, and `mayRetry`. */
+/**
+ * Requests the order's cancel if its money is gone, also if the read that shows it cannot be stored.
+ *
+ * @throws Error if the payment cannot be read or stored, and `mayRetry`.
+ */
 export type CommitCheck = (commit: Commit) => Promise<void>;
 
 export function createCommitCheck(
@@ -44,18 +50,27 @@ export function createCommitCheck(
     if (isRecent(commit, [earliestPayment(commit)])) return;
     const stored = (await mirror.store.read(orderId)) ?? (await restore(commit));
     if (stored === undefined || stored.order.decision || stored.order.cancelRequestedAt) return;
-    const needsRead = !isRecent(commit, timesOfPayment(commit, stored.order));
-    const order = needsRead
-      ? await read(stored).catch((err: unknown) => {
-          if (mayRetry) throw err;
-          logger.warn({ err, orderId }, 'could not read a payment; committing by its last state');
-          return stored.order;
-        })
-      : stored.order;
+    const retryOrGoOn = (err: unknown): undefined => {
+      if (mayRetry) throw err;
+      logger.warn({ err, orderId }, 'could not read a payment; committing by its last state');
+    };
+    const { order, refunds, now } = stored;
+    const needsRead = !isRecent(commit, timesOfPayment(commit, order));
+    const view = needsRead ? await read(order).catch(retryOrGoOn) : undefined;
+    if (view === undefined) return cancelIfGone(order);
+    await mirror.add(stored, view).then(cancelIfGone, async (err: unknown) => {
+      // The cancel cannot wait for a retry, whose read may fail.
+      const unstored = withView(order.payment, readOf(view, order, refunds), now);
+      await cancelIfGone({ ...order, payment: unstored });
+      retryOrGoOn(err);
+    });
+  };
+
+  async function cancelIfGone(order: OrderRow): Promise<void> {
     // After a restore of both Postgres and Temporal, a compensation may have returned the money too.
     const cause = order.payment && whyMoneyIsGone(order.payment.view, (one) => !one.refundKey);
     await mirror.cancelFor(order, cause ?? undefined);
-  };
+  }
 
   /** The commit would write a lost row again, but its cancel needs the row first. */
   async function restore({ id, workflowId }: Commit): Promise<MirrorState | undefined> {
@@ -63,12 +78,11 @@ export function createCommitCheck(
     return mirror.store.read(id);
   }
 
-  async function read(stored: MirrorState): Promise<OrderRow> {
-    const { order } = stored;
+  /** @returns undefined if there is nothing to store. */
+  async function read(order: OrderRow): Promise<PaymentView | undefined> {
     const view = (await readPayment(payment, order))?.view();
     // A stored view would be read again after the commit.
-    if (view === undefined || (order.payment === null && isUntouched(view))) return order;
-    return mirror.add(stored, view);
+    return view && order.payment === null && isUntouched(view) ? undefined : view;
   }
 }
 
