@@ -39,6 +39,9 @@ const REQUEST_TIMEOUT_MS = 10_000;
  */
 const KEEP_ALIVE_TIMEOUT_MS = 620_000;
 
+/** TCP probes keep an idle connection known to a network balancer or NAT. Azure's forgets one after 240 s. */
+const FIRST_PROBE_MS = 60_000;
+
 /** Every response begins sooner than this, so a connection that stays silent has a client that is not reading. */
 const SILENCE_TIMEOUT_MS = 90_000;
 
@@ -86,6 +89,8 @@ export function createHttpApp(
     http: {
       headersTimeout: REQUEST_TIMEOUT_MS,
       connectionsCheckingInterval: 1_000,
+      keepAlive: true,
+      keepAliveInitialDelay: FIRST_PROBE_MS,
       // Node's own 400 has no body. The first hook checks the header instead.
       requireHostHeader: false,
     },

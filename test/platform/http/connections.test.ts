@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
@@ -65,6 +66,22 @@ describe('an HTTP server’s connections', () => {
     const { headers } = await send('GET', '/healthz');
 
     assert.equal(headers['keep-alive'], 'timeout=620');
+  });
+
+  it('get a TCP probe within 60 idle seconds, so that a balancer does not forget them', async () => {
+    const [socket] = (await idle(1)) as [Socket];
+    await work(socket);
+    const ends = [port, socket.localPort!].map(
+      (one) => `\\w+:${one.toString(16).padStart(4, '0')}`,
+    );
+    // Linux lists a connection's pending timer. Kind 2 is keepalive, and its time is in hundredths of a second.
+    const timer = new RegExp(`${ends.join(' ')} 01 \\S+ 02:(\\w+)`, 'i');
+    let due: string | undefined;
+
+    await until(() => (due = timer.exec(readFileSync('/proc/net/tcp', 'utf8'))?.[1]) !== undefined);
+
+    assert.ok(Number.parseInt(due!, 16) <= 6_000, due);
+    socket.destroy();
   });
 
   it('make room at the limit by closing the one that has been idle for longest', async () => {
