@@ -21,6 +21,7 @@ system.enableEagerWorkflowStart:
 system.enableActivityEagerExecution:
   - value: true
 # Tenants take turns in a backlog. Before server 1.32, switch it on only while the task queues are empty.
+# With it, a server before 1.32.1 can lose a task.
 matching.enableFairness:
   - value: true
 # Each repair lists workflows, so mass repairs exceed the default of 10 calls a second.

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { chmod, readFile, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +12,10 @@ import { ROOT } from '../../support/build.js';
 import { runStep } from './deploy-step.js';
 import { goProgram } from './go-program.js';
 
-const SERVER_VERSION = 'v1.32.0';
+/** That of docker-compose.yml, so that an update of its image is tested. */
+export const SERVER_VERSION = /temporalio\/server:(\S+)/.exec(
+  readFileSync(join(ROOT, 'docker-compose.yml'), 'utf8'),
+)![1]!;
 
 /** Same as in docker-compose.yml. */
 const POSTGRES_SETTINGS = ['max_connections=300'];
@@ -75,7 +79,7 @@ interface Programs {
 }
 
 async function binaries(say: (line: string) => void): Promise<Programs> {
-  const version = SERVER_VERSION;
+  const version = `v${SERVER_VERSION}`;
   return {
     'temporal-server': await goProgram(
       { package: 'go.temporal.io/server/cmd/server', version },
