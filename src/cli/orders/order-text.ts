@@ -27,6 +27,7 @@ import type { SagaStatus } from '../../saga/model/index.js';
 import { hasCompensation } from '../../workflows/order-saga.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
+import { keptHints } from './order-hints.js';
 import { refundLines } from './refund-text.js';
 
 const COLOURS: Readonly<Record<SagaStatus, Style>> = {
@@ -59,7 +60,9 @@ export function orderLines(
     order.steps.flatMap(errorLines),
     order.steps.flatMap((step) => adviceLines(step, { order, refunds })),
     refundLines(terminal, refunds, { order, refunds }),
-    [moneyStatement(order, refunds), ...moneyAdvice(order), ...keptHints(order)].map(plain),
+    [moneyStatement(order, refunds), ...moneyAdvice(order), ...keptHints({ order, refunds })].map(
+      plain,
+    ),
     nextLines(order),
   ].filter((lines) => lines.length > 0);
   return [
@@ -155,14 +158,6 @@ function adviceLines(step: StepDocument, facts: OrderFacts): readonly string[] {
   const advice = compensationAdvice(step, facts);
   return advice === undefined ? [] : [plain(`${step.name} compensation: ${advice}`)];
 }
-
-const keptHints = ({ orderId, amountKept }: OrderDocument): readonly string[] =>
-  amountKept
-    ? [
-        `  npx order-saga refund ${orderId} --operator`,
-        `  npx order-saga ops resolve ${orderId} payment --why "…"`,
-      ]
-    : [];
 
 /** The row of an overdue order may still show a wait that the customer has finished. */
 function nextLines(order: OrderDocument): readonly string[] {

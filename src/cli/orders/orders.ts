@@ -1,6 +1,5 @@
 import { OrderSagaError } from '../../client/index.js';
 import type { CallOptions, ListParams, Order, OrderSaga } from '../../client/index.js';
-import { hasResolve } from '../../client/instructions.js';
 import { changes, timeOf } from '../../client/order.js';
 import { isPaymentPending } from '../../orders/steps.js';
 import { isFinal } from '../../saga/model/index.js';
@@ -8,6 +7,7 @@ import type { Context } from '../command.js';
 import { CommandFailure, EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { plain } from '../terminal.js';
+import { stuckCompensationHints } from './order-hints.js';
 import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.js';
 import { retryRefundHints } from './refund-text.js';
 import { refundsOf } from './refunds.js';
@@ -23,19 +23,11 @@ export async function status(
   const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
   const order = await ask(api, (shop, limits) => shop.orders.get(orderId, limits));
+  const refunds = terminal.json ? [] : await refundsOf(api, orderId);
   if (terminal.json) terminal.out(JSON.stringify(order));
-  else {
-    const mayHaveOwn = order.status === 'confirmed' || order.amountSettled !== undefined;
-    const refunds = mayHaveOwn ? await refundsOf(api, orderId) : [];
-    for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
-    for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);
-  }
-  for (const step of order.steps) {
-    if (step.compensationState !== 'stuck' || hasResolve(step)) continue;
-    terminal.note(
-      `Once the cause is fixed: npx order-saga ops retry ${orderId} ${step.name} --why "…"`,
-    );
-  }
+  else for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
+  for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);
+  for (const hint of stuckCompensationHints({ order, refunds })) terminal.note(hint);
   return EXIT.done;
 }
 
