@@ -78,6 +78,7 @@ const SUITES = {
       'cli/stock',
       'e2e/monitoring/dashboard',
       'console/smoke',
+      'console/translated',
       'webhooks/end-to-end',
       'e2e/readme',
     ],

@@ -1,7 +1,7 @@
 /** The orders and refunds that need an operator. */
 import { attentionLabel } from '../client/advice.js';
 import { formatMoney } from '../domain/money.js';
-import { Failure, Time } from './labels.js';
+import { Failure, Time, Verbatim } from './labels.js';
 import { OrderLink } from './order-list.js';
 import { keptMoney } from './order/money-notices.js';
 import { stuckCompensations, stuckRefundSteps } from './order/stuck.js';
@@ -111,7 +111,7 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
                     <span class="badge bad">{attention.map(attentionLabel).join(' · ')}</span>
                   </td>
                   <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
-                  <td>{userId && <bdi>{userId}</bdi>}</td>
+                  <td>{userId && <Verbatim>{userId}</Verbatim>}</td>
                   <td>
                     <Time at={createdAt} />
                   </td>

@@ -11,6 +11,7 @@ import { LINKS, useRoute } from './route.js';
 import { API_BASE, shopOf } from './shop.js';
 import { callerText, rejections, TokenForm, tokenOf, useSession } from './tokens.js';
 import type { Tokens } from './tokens.js';
+import { keepTextsTranslatable } from './translatable.js';
 
 function Console() {
   const session = useSession();
@@ -104,6 +105,7 @@ function usePlayground(): boolean | undefined {
   return isOn;
 }
 
+keepTextsTranslatable();
 const root = document.getElementById('console-root');
 if (root !== null) render(<Console />, root);
 

@@ -14,8 +14,19 @@ export function Status({ order, refunds }: StatusProps) {
   return <span class={`badge ${tone}`}>{label}</span>;
 }
 
+/** Shows an ID, a SKU or a customer's text, which a browser must not translate. */
+export function Verbatim({ children }: { readonly children: ComponentChildren }) {
+  return <bdi translate={false}>{children}</bdi>;
+}
+
+interface FactsProps {
+  readonly facts: Readonly<Record<string, ComponentChildren>>;
+  /** Whether a browser must not translate any of the values. */
+  readonly areVerbatim?: true;
+}
+
 /** Leaves out the facts without a value. `bdi` keeps a text's direction marks from affecting its neighbors. */
-export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
+export function Facts({ facts, areVerbatim }: FactsProps) {
   const known = Object.entries(facts).filter(([, value]) => value !== null && value !== undefined);
   if (known.length === 0) return null;
   return (
@@ -25,9 +36,7 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
           <dt>
             <bdi>{withBreaks(label)}</bdi>
           </dt>
-          <dd>
-            <bdi>{value}</bdi>
-          </dd>
+          <dd>{areVerbatim ? <Verbatim>{value}</Verbatim> : <bdi>{value}</bdi>}</dd>
         </div>
       ))}
     </dl>

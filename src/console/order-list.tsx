@@ -3,7 +3,7 @@ import { formatMoney } from '../domain/money.js';
 import type { SagaStatus } from '../saga/model/index.js';
 import { shopOf } from './shop.js';
 import type { OrderDocument } from './documents.js';
-import { Failure, Status, Time } from './labels.js';
+import { Failure, Status, Time, Verbatim } from './labels.js';
 import { LINKS, queryString } from './route.js';
 import { tokenOf } from './tokens.js';
 import type { Tokens } from './tokens.js';
@@ -196,11 +196,15 @@ function OrderTable({ orders, hasTenants }: OrderTableProps) {
             <td>
               <Status order={order} />
             </td>
-            <td class="main">{order.userId !== null && <bdi>{order.userId}</bdi>}</td>
+            <td class="main">{order.userId !== null && <Verbatim>{order.userId}</Verbatim>}</td>
             <td data-label="Reference">
-              {order.reference !== null && <bdi>{order.reference}</bdi>}
+              {order.reference !== null && <Verbatim>{order.reference}</Verbatim>}
             </td>
-            {hasTenants && <td data-label="Tenant">{order.tenant}</td>}
+            {hasTenants && (
+              <td data-label="Tenant" translate={false}>
+                {order.tenant}
+              </td>
+            )}
             <td>
               <Time at={order.createdAt} />
             </td>
@@ -215,7 +219,7 @@ function OrderTable({ orders, hasTenants }: OrderTableProps) {
 export function OrderLink({ orderId }: { readonly orderId: string }) {
   return (
     <a class="order-link" href={LINKS.order(orderId)} title={orderId}>
-      <code>ORD-…{orderId.slice(-8)}</code>
+      <code translate={false}>ORD-…{orderId.slice(-8)}</code>
     </a>
   );
 }

@@ -23,6 +23,7 @@ const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }];
 const MARKUP = '<img src="x" alt="markup"><b>bold</b>';
+const OUTSIDE = 'Outside the provider';
 const TIMEOUT_MS = 60_000;
 
 describe('support console', function () {
@@ -308,7 +309,7 @@ describe('support console', function () {
     // A resolve during the retry's call would leave the refund's outcome unknown.
     await until(async () => (await refundCalls(orderId)) > earlier);
     await untilIdle(stack.temporal, await refundWorkflowOf(orderId));
-    await act('Resolve', 'paid by bank transfer');
+    await act('Resolve', 'paid by bank transfer', OUTSIDE);
 
     await moneyIs('Charged $45.00, refund of $45.00 left to an operator');
     await sees(entries(), 'Operator chose to resolve', 'ops', 'paid by bank transfer');
@@ -319,15 +320,19 @@ describe('support console', function () {
     );
   });
 
-  it('asks which way the money of a resolve goes', async () => {
+  it('asks which way the money of a resolve goes, and has no default', async () => {
     const orderId = await place(SOLD_OUT);
     await rehearse(orderId, 'refund-result', { status: 'failed' });
     await open(orderId);
 
     await button('Resolve').click();
-    await dialog().getByLabel('Outside the provider').check();
-    await checkPage(page, 'resolve-way');
     await dialog().getByLabel('Reason').fill('bank transfer');
+    await page.keyboard.press('Enter');
+    // The browser stops the form, and moves to the first field that lacks a value.
+    await until(() => hasFocus(dialog().getByLabel('Through the provider')));
+    assert.equal(await dialog().getByRole('radio', { checked: true }).count(), 0);
+    await dialog().getByLabel(OUTSIDE).check();
+    await checkPage(page, 'resolve-way');
     await page.keyboard.press('Enter');
 
     await sees(entries(), 'Operator chose to resolve', 'Outside the provider');
@@ -403,9 +408,7 @@ describe('support console', function () {
     await page.getByLabel('Amount').fill('5');
     await page.keyboard.press('Enter');
     await sees(main(), 'Return of $40.00 needs an operator');
-    await button('Resolve').click();
-    await dialog().getByLabel('Reason').fill('bank transfer');
-    await page.keyboard.press('Enter');
+    await act('Resolve', 'bank transfer', OUTSIDE);
 
     await moneyIs('Charged $45.00, refunded $5.00, refund of $40.00 left to an operator');
   });
@@ -435,7 +438,7 @@ describe('support console', function () {
     );
     await open(String(json['orderId']));
 
-    await act('Resolve', 'the provider is down');
+    await act('Resolve', 'the provider is down', 'Through the provider');
 
     await moneyIs('$45.00 resolved by an operator, outcome unknown: check the provider');
     await sees(entries(), 'Refund resolved by an operator');
@@ -457,7 +460,7 @@ describe('support console', function () {
     await enter(button('Resolve'));
     await dialog().waitFor();
     await page.keyboard.type('refunded by bank transfer');
-    await page.keyboard.press('Enter');
+    for (const key of ['Tab', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
 
     await moneyIs('Charged $45.00, refund left to an operator');
     assert.ok(await hasFocus(page.getByRole('heading', { level: 1 })));
@@ -802,8 +805,9 @@ describe('support console', function () {
     await page.keyboard.press('Enter');
   }
 
-  async function act(action: 'Retry' | 'Resolve', reason: string): Promise<void> {
+  async function act(action: 'Retry' | 'Resolve', reason: string, way?: string): Promise<void> {
     await press(action);
+    if (way !== undefined) await dialog().getByLabel(way).check();
     await dialog().getByLabel('Reason').fill(reason);
     await dialog().getByRole('button', { name: action }).dblclick();
     await dialog().waitFor({ state: 'detached' });

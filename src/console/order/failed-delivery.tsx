@@ -52,7 +52,7 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
               noResponse
             ) : (
               <>
-                HTTP {lastStatusCode} <code>{lastResponse}</code>
+                HTTP {lastStatusCode} <code translate={false}>{lastResponse}</code>
               </>
             ),
           Attempts: delivery.attempts,
@@ -69,7 +69,7 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
       )}
       <details onToggle={(event) => event.currentTarget.open && loadPayload()}>
         <summary>Payload</summary>
-        <pre>{payload}</pre>
+        <pre translate={false}>{payload}</pre>
       </details>
     </>
   );

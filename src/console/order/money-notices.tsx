@@ -3,7 +3,7 @@ import { disputeAdvice, keptAdvice } from '../../client/advice.js';
 import { rulesOutRefunds } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
 import type { OrderDocument, RefundDocument } from '../documents.js';
-import { Folded } from '../labels.js';
+import { Folded, Verbatim } from '../labels.js';
 import type { Stuck } from './stuck.js';
 import { reasonText } from './timeline.js';
 
@@ -14,7 +14,9 @@ export function DisputeNotice({ order: { dispute, currency } }: { readonly order
       <h2>Dispute of {formatMoney(dispute.amount, currency)}</h2>
       <p>{[dispute.status, dispute.reason ?? []].flat().map(reasonText).join(' · ')}</p>
       <p>{disputeAdvice(dispute, currency)}</p>
-      <Folded>Dispute ID: {dispute.id}</Folded>
+      <Folded>
+        Dispute ID: <Verbatim>{dispute.id}</Verbatim>
+      </Folded>
     </div>
   );
 }

@@ -44,7 +44,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       <article class="order">
         <h1>Order</h1>
         <p class="quiet">
-          <code>{orderId}</code>
+          <code translate={false}>{orderId}</code>
         </p>
         {failure === '' ? <p class="quiet">Loading…</p> : <Failure text={failure} />}
       </article>
@@ -85,7 +85,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       <div class="order-head">
         <div>
           <p class="quiet">
-            Order <code>{orderId}</code>
+            Order <code translate={false}>{orderId}</code>
           </p>
           <h1 ref={heading} tabIndex={-1}>
             <Total amount={order.amount} currency={order.currency} />{' '}

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { detailTexts, shopNameOf } from '../../client/order.js';
 import type { DeliveryDocument, OrderDocument } from '../documents.js';
-import { Facts, Folded, Time } from '../labels.js';
+import { Facts, Folded, Time, Verbatim } from '../labels.js';
 import { LINKS } from '../route.js';
 import { unitsOf } from './returned-items.js';
 import { reasonText, stepName } from './timeline.js';
@@ -54,7 +54,7 @@ export function Timeline({ entries, showFailed }: TimelineProps) {
               {details ? (
                 <details>
                   <summary class="entry-head">{head}</summary>
-                  <Facts facts={details} />
+                  <Facts facts={details} areVerbatim />
                 </details>
               ) : (
                 <div class="entry-head">{head}</div>
@@ -78,30 +78,30 @@ export function Customer({
     <Card title="Customer">
       <Facts
         facts={{
-          User: userId && <a href={LINKS.orders({ userId, tenant })}>{userId}</a>,
-          Reference: order.reference,
-          Description: order.description,
+          User: userId && <a href={LINKS.orders({ userId, tenant })}>{verbatim(userId)}</a>,
+          Reference: verbatim(order.reference),
+          Description: verbatim(order.description),
           'Data erased': order.redactedAt && <Time at={order.redactedAt} />,
-          Tenant: tenant,
+          Tenant: verbatim(tenant),
           Ordered: <Time at={order.createdAt} />,
           'Cancel reason': reason && reasonText(reason),
           'Decline reason': failure?.declineCode && reasonText(failure.declineCode),
           'Rejected by': failure?.step && shopNameOf(failure.step),
-          'Rejection code': failure?.code,
-          'Out of stock': failure?.skus?.join(', '),
+          'Rejection code': verbatim(failure?.code),
+          'Out of stock': verbatim(failure?.skus?.join(', ')),
         }}
       />
       <Folded>
         <Facts
           facts={{
-            'Payment ID': order.paymentId,
-            'Decline code': failure?.declineCode,
+            'Payment ID': verbatim(order.paymentId),
+            'Decline code': verbatim(failure?.declineCode),
             Workflow: temporalUi ? (
               <a href={temporalUi} target="_blank" rel="noreferrer">
                 Open in the Temporal Web UI
               </a>
             ) : (
-              order.sagaId
+              verbatim(order.sagaId)
             ),
           }}
         />
@@ -110,6 +110,9 @@ export function Customer({
     </Card>
   );
 }
+
+const verbatim = (text: string | null | undefined): ComponentChildren =>
+  text && <Verbatim>{text}</Verbatim>;
 
 export function Items({ order: { status, items, returnable } }: OrderProps) {
   const hasReturns = status === 'confirmed' && unitsOf(returnable) < unitsOf(items);
@@ -127,7 +130,7 @@ export function Items({ order: { status, items, returnable } }: OrderProps) {
           {items.map(({ sku, quantity }) => (
             <tr key={sku}>
               <td>
-                <bdi>{sku}</bdi>
+                <Verbatim>{sku}</Verbatim>
               </td>
               <td class="number">{quantity}</td>
               {hasReturns && <td class="number">{quantity - unitsOf(returnable, sku)}</td>}
@@ -148,7 +151,7 @@ export function StepDetails({ order }: OrderProps) {
         key={step.name}
         title={`${stepName(order, step)}${step.compensationState === 'done' ? ' (compensated)' : ''}`}
       >
-        <Facts facts={Object.fromEntries(detailTexts(step))} />
+        <Facts facts={Object.fromEntries(detailTexts(step))} areVerbatim />
       </Card>
     ));
 }
@@ -157,7 +160,7 @@ export function Metadata({ order: { metadata } }: OrderProps) {
   if (Object.keys(metadata).length === 0) return null;
   return (
     <Card title="Metadata">
-      <Facts facts={metadata} />
+      <Facts facts={metadata} areVerbatim />
     </Card>
   );
 }

@@ -1,6 +1,7 @@
 /** The part of the refund dialog that chooses the units that go back into stock. */
 import { useState } from 'preact/hooks';
 import type { OrderDocument } from '../documents.js';
+import { Verbatim } from '../labels.js';
 
 type Items = OrderDocument['items'];
 
@@ -30,7 +31,7 @@ export function ReturnedItems({ returnable, chosen, onChange }: ReturnedItemsPro
       <legend>Units that came back</legend>
       {returnable.map(({ sku, quantity }) => (
         <label key={sku}>
-          <bdi>{sku}</bdi>
+          <Verbatim>{sku}</Verbatim>
           <input
             type="number"
             inputMode="numeric"

@@ -54,16 +54,17 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
   );
 }
 
+/** It has no default, because a resolve cannot be reversed, and either way can be the wrong one. */
 function WayField() {
   return (
     <fieldset>
       <legend>How does the customer get the money?</legend>
       <label class="choice">
-        <input type="radio" name="way" value="provider" defaultChecked />
+        <input type="radio" name="way" value="provider" required />
         Through the provider: a refund there, or a dispute
       </label>
       <label class="choice">
-        <input type="radio" name="way" value="outside" />
+        <input type="radio" name="way" value="outside" required />
         Outside the provider, such as by bank transfer
       </label>
     </fieldset>

@@ -200,7 +200,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
         </div>
         {last !== undefined && (
           <p class="quiet">
-            Idempotency-Key <code>{last.key}</code>
+            Idempotency-Key <code translate={false}>{last.key}</code>
           </p>
         )}
       </form>

@@ -34,7 +34,7 @@ export function Responses({ attempts, isBusy, isOpen }: ResponsesProps) {
                 <span>{result.text}</span>
                 {result.orderId !== undefined && (
                   <a href={LINKS.playground(result.orderId)}>
-                    <code>ORD-…{result.orderId.slice(-8)}</code>
+                    <code translate={false}>ORD-…{result.orderId.slice(-8)}</code>
                   </a>
                 )}
               </div>
