@@ -43,13 +43,26 @@ async function checkout({ key, cart, paymentMethod }) {
     ...(!stripe && { returnUrl: shopUrl }),
   };
   try {
-    return await shop.orders.place(order, { idempotencyKey: key });
+    const result = await shop.orders.place(order, { idempotencyKey: key, waitSeconds: 3 });
+    return result.status === 'processing' ? ((await failureOf(result)) ?? result) : result;
   } catch (error) {
     // After any other error an order may exist, so the page must keep its key.
     if (!['validation-failed', 'card-data-refused'].includes(error.type) || error.outcomeUnknown)
       throw error;
     return { status: 'rejected', detail: error.message };
   }
+}
+
+/**
+ * An order stays open until its refund is paid, which can take days. But once it compensates, it can no longer be
+ * confirmed, so the customer need not wait. It has no `reason` yet, so its rejected step tells why.
+ */
+async function failureOf({ orderId }) {
+  const { status, steps, failure } = await shop.orders.get(orderId);
+  if (status !== 'compensating' && status !== 'needs_attention') return undefined;
+  const rejected = steps.find(({ state }) => state === 'refused')?.name;
+  const reason = { payment: 'payment-declined', inventory: 'out-of-stock' }[rejected];
+  return { status: 'failed', orderId, reason, ...failure };
 }
 
 /** Only whoever has the order's key can cancel it. */

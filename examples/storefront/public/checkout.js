@@ -1,6 +1,6 @@
 /**
  * One attempt to buy: a key, a cart and a payment method. It is saved before it is sent, and kept until the outcome is
- * final. A double click, a reload and the return from the bank all send the same attempt, and so get the same order.
+ * known. A double click, a reload and the return from the bank all send the same attempt, and so get the same order.
  */
 const POLL_MS = 2000;
 
@@ -28,12 +28,12 @@ export async function send(path, attempt) {
   }
 }
 
-/** Repeats an attempt until its result is final. Returns undefined if another click has got that result first. */
+/** Repeats an attempt until its outcome is known. Returns undefined if another click has got that result first. */
 export async function finish(attempt, onWait) {
   for (;;) {
     const result = await send('/api/checkout', attempt);
     if (savedAttempt()?.key !== attempt.key) return undefined;
-    if (['confirmed', 'cancelled', 'rejected'].includes(result.status)) return result;
+    if (['confirmed', 'cancelled', 'failed', 'rejected'].includes(result.status)) return result;
     await onWait(result);
     await pause();
   }

@@ -114,20 +114,22 @@ async function showReceipt(orderId) {
 
 function showFailure({ status, reason, declineCode, skus = [], detail }) {
   if (status === 'rejected') return say('bad', 'We could not place your order', detail);
+  // A failed order is still returning the money, and a resolved one has left that to an operator.
+  const isOwed = status === 'failed' || reason === 'resolved-by-operator';
+  const payment = (settled) => (isOwed ? 'Any payment is on its way back to you.' : settled);
   if (reason === 'payment-declined') {
     const why = {
       insufficient_funds: 'The card has insufficient funds.',
       authentication_failed: 'Your bank did not get your approval.',
       payment_intent_authentication_failure: 'Your bank did not get your approval.',
     }[declineCode];
-    return say(
-      'bad',
-      'Your card was declined',
-      `${why ?? 'Nothing was charged.'} Try another card.`,
-    );
+    const text = why ?? payment('Nothing was charged.');
+    return say('bad', 'Your card was declined', `${text} Try another card.`);
   }
-  if (reason !== 'out-of-stock')
-    return say('bad', 'Your order was cancelled', 'Nothing stays charged. You can try again.');
+  if (reason !== 'out-of-stock') {
+    const text = payment('Nothing stays charged.');
+    return say('bad', 'Your order was cancelled', `${text} You can try again.`);
+  }
   const gone = products.filter(({ sku }) => skus.includes(sku));
   for (const { sku } of gone) {
     // With a larger quantity, some may be left.
@@ -135,7 +137,8 @@ function showFailure({ status, reason, declineCode, skus = [], detail }) {
     delete cart[sku];
   }
   const names = gone.map(({ name }) => name).join(', ') || 'an item';
-  say('bad', `Out of stock: ${names}`, 'Your payment was returned. Check your bag, and pay again.');
+  const text = payment('Your payment was returned.');
+  say('bad', `Out of stock: ${names}`, `${text} Check your bag, and pay again.`);
 }
 
 $('#form').onsubmit = async (event) => {

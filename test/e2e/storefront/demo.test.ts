@@ -22,9 +22,18 @@ describe('the storefront on the demo provider', function () {
   const post = (path: string, body: unknown, headers = {}) =>
     fetch(new URL(path, shop.url), { method: 'POST', body: JSON.stringify(body), headers });
 
+  async function endRefund(orderId: string): Promise<void> {
+    const url = `http://127.0.0.1:${shop.env['PAYMENT_PORT']!}/demo/orders/${orderId}/refund-result`;
+    const headers = { 'content-type': 'application/json' };
+    const body = JSON.stringify({ status: 'succeeded' });
+    await until(async () => (await fetch(url, { method: 'POST', headers, body })).ok);
+  }
+
   /** The new orders, each as its outcome and its entries in the payment service's ledger. */
   async function outcomes(): Promise<string[]> {
-    const lines = (await shop.newOrders()).map(async ({ orderId, status, reason }) => {
+    const lines = (await shop.newOrders()).map(async ({ orderId }) => {
+      // The page does not wait for a failed order's compensations.
+      const { status, reason } = await shop.api.orders.wait(orderId);
       const url = `http://127.0.0.1:${shop.env['PAYMENT_PORT']!}/ledger?orderId=${orderId}`;
       const entries = (await (await fetch(url)).json()) as { kind: string; amount: number }[];
       return [reason ?? status, ...entries.map(({ kind, amount }) => `${kind} ${amount}`)].join(
@@ -132,6 +141,28 @@ describe('the storefront on the demo provider', function () {
       ]);
     });
 
+    it('tells of a sold-out item while its refund is pending, and sells the rest meanwhile', async () => {
+      const { page, add, reads } = customer;
+      const card = `document.querySelector('[name=card]').value`;
+      await add('Clay dripper');
+      await page.evaluate(`${card} = 'pm_refund_pending'`);
+      await customer.pay();
+      await reads('Out of stock: Clay dripper', 'on its way back');
+      await checkPage(page, 'storefront-refund-pending');
+
+      await page.evaluate(`${card} = 'pm_ok'`);
+      await add('House beans');
+      await customer.pay();
+
+      await reads('You paid $40.50');
+      const [failed] = (await shop.api.orders.page({ status: 'compensating' })).orders;
+      await endRefund(failed!.orderId);
+      assert.deepEqual(await outcomes(), [
+        'out-of-stock, charge 5600, refund 5600',
+        'confirmed, charge 4050',
+      ]);
+    });
+
     it('survives Back and a reload during 3-D Secure, and returns with the order ID', async () => {
       const { page, button, reads } = customer;
       await payWith('A card with 3-D Secure');
@@ -198,7 +229,7 @@ describe('the storefront on the demo provider', function () {
 
     it('has a stack on which the guide leads from an empty folder to a paid order', async () => {
       const guide = await readFile(join(ROOT, 'docs/storefront.md'), 'utf8');
-      const [start, install = '', twice = '', others = ''] = blocksOf(guide);
+      const [start, install = '', twice = '', others = '', soldOut = ''] = blocksOf(guide);
       assert.match(start ?? '', /npm start/);
       const { folder: cwd, remove } = await createProject();
       const { paste } = openShell(shop.env, { ...process.env, ...OFFLINE });
@@ -212,6 +243,10 @@ describe('the storefront on the demo provider', function () {
         )!;
         await fetch(url!, { method: 'POST', body: new URLSearchParams({ result: 'approve' }) });
         assert.match(await paste(others, { cwd }), /\nconfirmed ORD-/);
+        assert.match(
+          await paste(soldOut, { cwd }),
+          /^processing ORD-\w+\nfailed \[ 'SOLD-OUT' \]\n$/,
+        );
       } finally {
         await remove();
       }

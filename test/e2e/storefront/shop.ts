@@ -49,7 +49,7 @@ export async function startShop(settings: Readonly<Record<string, string>> = {})
     }
     return orders;
   }
-  return { url: `http://127.0.0.1:${env['SHOP_PORT']!}/`, env, command, newOrders, stop };
+  return { url: `http://127.0.0.1:${env['SHOP_PORT']!}/`, env, command, api, newOrders, stop };
 }
 
 /** Opens the shop in a new session. @param prepare runs before the page loads. */
