@@ -6,9 +6,12 @@ import { findDeployment } from '../../src/cli/deployment.js';
 import { httpChecks } from '../../src/cli/doctor/api-checks.js';
 import { inventoryCheck } from '../../src/cli/doctor/inventory-checks.js';
 import { paymentChecks } from '../../src/cli/doctor/payment-checks.js';
+import { encodingChecks } from '../../src/cli/doctor/postgres-checks.js';
 import { OLDEST_TESTED, versionResult } from '../../src/cli/doctor/versions.js';
 import { USES } from '../../src/cli/used-settings.js';
+import { parseConfig } from '../../src/platform/config.js';
 import { createLogger } from '../../src/platform/logger.js';
+import { migrate } from '../../src/platform/postgres/migrate.js';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import { buildAdapterApp } from '../../src/services/payment/adapter/app.js';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
@@ -39,6 +42,25 @@ describe('doctor', () => {
     for (const [server, version] of Object.entries(OLDEST_TESTED)) {
       assert.ok(page.includes(`${server} ${version} or newer`), server);
     }
+  });
+
+  it('warns of each database that is not UTF8, which migrate still accepts', async () => {
+    const { url, pool, drop } = await createDatabase('inventory');
+    await pool.query(`create database euc_jp encoding 'EUC_JP' locale 'C' template template0`);
+    const eucJp = Object.assign(new URL(url), { pathname: '/euc_jp' }).href;
+    const urls = {
+      DATABASE_URL: eucJp,
+      PAYMENT_DATABASE_URL: `${url}_missing`,
+      INVENTORY_DATABASE_URL: url,
+    };
+
+    await migrate('orders', eucJp);
+    const checks = await encodingChecks(parseConfig(urls)).finally(drop);
+
+    assert.deepEqual(
+      checks.map(({ state, name, detail }) => `${state} ${name} ${detail.split(',')[0]!}`),
+      ['warn encoding of orders is EUC_JP instead of UTF8'],
+    );
   });
 
   const deploymentAt = (url: string, env = {}) =>

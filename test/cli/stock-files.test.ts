@@ -214,8 +214,47 @@ describe('order-saga stock, with counts and files,', () => {
 
       assert.equal(exitCode, 0, err);
       assert.deepEqual(Object.values(await available()), counts);
+      assert.equal(err.match(/^warning: Counts such as/gm)?.length, 1, err);
     });
   }
+
+  it('says once how it has read ambiguous counts, and which line has decided that', async () => {
+    const file = 'sku;qty\nA;7\nB;2.000\nC;15.000\n;1.234,50\n;2.345,00';
+
+    const { exitCode, err } = await load(file, '--available-column', 'qty');
+
+    assert.deepEqual(err.match(/^warning: .*/gm), [
+      'warning: Counts such as "2.000" are read as 2000, because "1.234,50" on line 5 has "." between thousands.',
+    ]);
+    assert.deepEqual([exitCode, await available()], [0, { A: 7, B: 2_000, C: 15_000 }]);
+  });
+
+  it('explains both separators of a column, and none if no count is ambiguous', async () => {
+    const both = await loadColumn(['2.000', '1,050', '1,234.000']);
+    const none = await loadColumn(['2.00', '1,234.000', '-2.000']);
+
+    assert.match(
+      both.err,
+      /"2.000" are read as 2, .* before decimals.* "1,050" are read as 1050, /,
+    );
+    assert.doesNotMatch(none.err, /Counts such as/);
+  });
+
+  it('names the line of each new SKU with a comma, and of no known one', async () => {
+    await put([
+      { sku: 'RING-S', available: 3 },
+      { sku: 'TEA, 1 KG', available: 3 },
+    ]);
+    const rows = Array.from({ length: 25 }, (_, n) => `Silver ring,0,"RING-S,RING-M${n}"`);
+
+    const { exitCode, err } = await load(
+      ['TITLE,QUANTITY,SKU', 'Tea,5,"TEA, 1 KG"', ...rows].join('\n'),
+      ...['--available-column', 'QUANTITY'],
+    );
+
+    const lines = err.match(/(?<=^warning: line )\d+(?= .*has a comma)/gm);
+    assert.deepEqual([exitCode, lines?.map(Number)], [0, rows.map((_, n) => n + 3)]);
+  });
 
   for (const others of [
     ['15.000', '0', '1234'],
@@ -349,7 +388,7 @@ describe('order-saga stock, with counts and files,', () => {
       const { out } = await stock('list', ...flags);
       await inventory.pool.query('delete from stock');
 
-      assert.equal((await load(out)).err, '');
+      assert.match((await load(out)).err, /^warning: line \d+ \("a,b"\): .* has a comma.*\n$/);
 
       assert.equal(Object.keys(before).length, skus.length);
       assert.deepEqual(await available(), before);

@@ -17,7 +17,7 @@ import type { Check } from './check.js';
 import { inventoryCheck } from './inventory-checks.js';
 import { ledgerChecks } from './ledger-checks.js';
 import { paymentChecks, readProvider } from './payment-checks.js';
-import { postgresChecks } from './postgres-checks.js';
+import { encodingChecks, postgresChecks } from './postgres-checks.js';
 import { shopStepChecks } from './shop-step-checks.js';
 import { temporalChecks } from './temporal-checks.js';
 import { unpaidResolveChecks } from './unpaid-resolves.js';
@@ -49,6 +49,7 @@ export async function doctor(
       inventoryCheck(config),
       ledgerChecks(config, provider),
       ...postgresChecks(config),
+      encodingChecks(config),
       ...attentionChecks(config),
       unpaidResolveChecks(config),
       shopStepChecks(config),

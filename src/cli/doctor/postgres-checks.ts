@@ -28,12 +28,7 @@ const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_U
 
 /** Checks the schema of each configured database, the upgrade level, the version and the clock of Postgres, and the webhook endpoints. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
-  const databases: readonly (readonly [DatabaseName, string | undefined])[] = [
-    ['orders', config.databaseUrl],
-    ['payment', config.paymentDatabaseUrl],
-    ['inventory', config.inventoryDatabaseUrl],
-  ];
-  const schemas = databases.flatMap(([name, url]) =>
+  const schemas = databasesOf(config).flatMap(([name, url]) =>
     // A service's database is optional, because another team may run the service.
     url === undefined && name !== 'orders'
       ? []
@@ -77,6 +72,30 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
     withClient(config.databaseUrl, serverVersion),
   );
   return [...schemas, version, server, clock, webhooks];
+}
+
+/** There is a line only for a database that is not UTF8. The check of its schema reports one that cannot be read. */
+export async function encodingChecks(config: Config): Promise<readonly Check[]> {
+  const checks = databasesOf(config).flatMap(([name, url]) =>
+    url === undefined ? [] : check(`encoding of ${name}`, '', () => withClient(url, encoding)),
+  );
+  return (await Promise.all(checks)).filter(({ state }) => state === 'warn');
+}
+
+const databasesOf = (config: Config): readonly (readonly [DatabaseName, string | undefined])[] => [
+  ['orders', config.databaseUrl],
+  ['payment', config.paymentDatabaseUrl],
+  ['inventory', config.inventoryDatabaseUrl],
+];
+
+async function encoding(client: pg.Client): Promise<Result> {
+  const { rows } = await client.query<{ server_encoding: string }>('show server_encoding');
+  const name = rows[0]?.server_encoding ?? '';
+  if (name === 'UTF8') return ok(name);
+  return warn(
+    `is ${name} instead of UTF8, so a request with a character such as an emoji can get 500`,
+    "Dump the database, and restore it into a new one: create database NAME encoding 'UTF8' locale 'C' template template0.",
+  );
 }
 
 async function serverVersion(client: pg.Client): Promise<Result> {

@@ -10,7 +10,7 @@ import { createSplitCountFinder } from './split-counts.js';
 import { columnName } from './spreadsheet.js';
 import type { Header, Row, RowReader } from './spreadsheet.js';
 import { swallowedRows } from './swallowed-rows.js';
-import { isNegative, noteSeparators, unitsIn } from './units.js';
+import { explainAmbiguous, isNegative, noteSeparators, unitsIn } from './units.js';
 import type { Separators } from './units.js';
 
 export interface CountRow extends Count {
@@ -27,6 +27,8 @@ export interface Counts {
   readonly warnings: readonly Finding[];
   /** The warnings about negative counts, which are imported as 0. */
   readonly negatives: readonly Finding[];
+  /** How counts such as 2.000 were read, and why. Empty if there are none. */
+  readonly ambiguity: string;
   /** How many rows have no SKU. Undefined if such a row is an error. */
   readonly withoutSku: number | undefined;
   /** How many rows have a SKU, but no count. */
@@ -56,7 +58,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   const splitCounts = createSplitCountFinder(header, skuAt, countAt);
   const shiftedCounts = createShiftedCountFinder(header, skuAt, countAt);
   const lines = new Map<string, number>();
-  const separators: Separators = { decimals: new Set(), groups: new Set() };
+  const separators: Separators = { decimals: new Map(), groups: new Map() };
   const unread: UnreadRow[] = [];
   const negatives: Finding[] = [];
   const flaws: Finding[] = [];
@@ -91,7 +93,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
     // In a row with too many cells, the SKU or the count may have moved to another cell.
     const fits = cells.length <= names.length;
-    if (!overflows(cells)) noteSeparators(cells[countAt] ?? '', separators);
+    if (!overflows(cells)) noteSeparators({ line, cell: cells[countAt] ?? '' }, separators);
     if (layout.skipsRowsWithoutSku && sku.trim() === '' && fits) {
       withoutSku += 1;
       return;
@@ -140,6 +142,10 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
       rows,
       warnings: [...swallowed, ...splitCounts.finish(), ...shiftedCounts.finish()],
       negatives,
+      ambiguity: explainAmbiguous(
+        unread.map(({ count }) => count),
+        separators,
+      ),
       withoutSku: skipsRowsWithoutSku ? withoutSku : undefined,
       withoutCount,
     };

@@ -1,4 +1,5 @@
 /** The warnings of an import. */
+import type { CountRow } from './counts.js';
 import { findingLines } from './findings.js';
 import type { Finding } from './findings.js';
 import { similarSkus } from './similar-skus.js';
@@ -11,20 +12,27 @@ export function warningLines(
   showsAll: boolean,
 ): readonly string[] {
   const max = showsAll ? Infinity : undefined;
+  const known = new Set(knownSkus);
+  const newRows = file.rows.filter(({ sku }) => !known.has(sku));
   return [
+    ...(file.ambiguity ? [file.ambiguity] : []),
     // After the import these SKUs are known, so a dry run could not show the rest.
-    ...findingLines(guessedSkus(file, knownSkus), Infinity),
+    ...findingLines([...guessedSkus(newRows, file.guess), ...listedSkus(newRows)], Infinity),
     ...findingLines(file.negatives, max),
     ...findingLines([...file.warnings, ...similarSkus(file.rows, knownSkus)], max),
   ];
 }
 
 /** A wrong guess creates a garbled SKU, while the SKU that was meant keeps its stock. */
-function guessedSkus({ rows, guess }: StockFile, knownSkus: readonly string[]): readonly Finding[] {
+function guessedSkus(newRows: readonly CountRow[], guess: string | undefined): readonly Finding[] {
   if (guess === undefined) return [];
-  const known = new Set(knownSkus);
   const text = `this new SKU is read as ${guess}, which is a guess. If the spelling is wrong, import again with --encoding`;
-  return rows
-    .filter(({ sku }) => /\P{ASCII}/u.test(sku) && !known.has(sku))
-    .map(({ line, sku }) => ({ line, sku, text }));
+  return newRows.filter(({ sku }) => /\P{ASCII}/u.test(sku)).map((row) => ({ ...row, text }));
+}
+
+/** Etsy's export puts the SKUs of all of a listing's variations into one cell. */
+function listedSkus(newRows: readonly CountRow[]): readonly Finding[] {
+  const text =
+    'this new SKU has a comma. If the cell lists several SKUs, the row sets none of them. Give each its own row';
+  return newRows.filter(({ sku }) => sku.includes(',')).map((row) => ({ ...row, text }));
 }
