@@ -34,7 +34,7 @@ function wrapped(children: readonly ComponentChild[]): ComponentChildren {
 }
 
 const listOf = (children: ComponentChildren): readonly ComponentChild[] =>
-  Array.isArray(children) ? children : [children];
+  Array.isArray(children) ? (children as ComponentChild[]) : [children];
 
 const isText = (child: unknown): child is string | number =>
   typeof child === 'string' || typeof child === 'number';
