@@ -58,12 +58,14 @@ export function createCommitCheck(
     const needsRead = !isRecent(commit, timesOfPayment(commit, order));
     const view = needsRead ? await read(order).catch(retryOrGoOn) : undefined;
     if (view === undefined) return cancelIfGone(order);
-    await mirror.add(stored, view).then(cancelIfGone, async (err: unknown) => {
+    const current = await mirror.add(stored, view).catch(async (err: unknown) => {
       // The cancel cannot wait for a retry, whose read may fail.
       const unstored = withView(order.payment, readOf(view, order, refunds), now);
       await cancelIfGone({ ...order, payment: unstored });
       retryOrGoOn(err);
+      return order;
     });
+    await cancelIfGone(current);
   };
 
   async function cancelIfGone(order: OrderRow): Promise<void> {
