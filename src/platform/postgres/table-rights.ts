@@ -67,11 +67,12 @@ export async function giveMissingRights(
 
 /**
  * The role becomes the table's owner, because a later migration that it runs may have to change the table. It gets only a
- * grant if it cannot create objects, and so runs no migration, or if the other service may own the table too.
+ * grant if it cannot create objects, and so runs no migration, or if the present owner would lose its own rights.
  */
 const UNUSABLE_TABLES = `
   select first.relowner::regrole::text as role, ours.oid::regclass::text as name, format(
-    case when has_schema_privilege(first.relowner, ours.relnamespace, 'create') and ours.relname <> 'idempotency_keys'
+    case when has_schema_privilege(first.relowner, ours.relnamespace, 'create')
+        and pg_has_role(ours.relowner, first.relowner, 'usage')
       then 'alter table %s.%I owner to %s;' else 'grant select, insert, update, delete on %s.%I to %s;' end,
     ours.relnamespace::regnamespace, ours.relname, first.relowner::regrole) as repair
   from pg_class first join pg_class ours on ours.relowner <> first.relowner

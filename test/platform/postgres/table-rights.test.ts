@@ -179,9 +179,11 @@ describe('the rights to the tables after migrate', () => {
     assert.deepEqual(await unusable(), ['customers']);
   });
 
-  it('does not take the table of keys from the other service', async () => {
+  it('takes no table from a role that would lose its rights, such as the other service’s', async () => {
+    await database.pool.query(`
+      revoke "${owner}" from "${owner} too";
+      grant all on schema public to "${owner} too"`);
     await migrate('payment', urlOf('member'));
-    await database.pool.query(`grant select on schema_versions to "${owner}"`);
 
     const error = await migrate('inventory', urlOf('owner')).catch(String);
 
