@@ -140,7 +140,7 @@ services:
     logging: *logging
 
   temporal-schema:
-    image: temporalio/admin-tools:1.32.2
+    image: temporalio/admin-tools:1.32.1
     # In a clone with a strict umask, only root can read the mounted files. So the server gets a copy of its own.
     user: root
     command: [sh, -c, 'install -m 644 /dynamic-config.yaml /config/ && sh /setup-schema.sh']
@@ -157,7 +157,7 @@ services:
 
   temporal:
     <<: *keeps-running
-    image: temporalio/server:1.32.2
+    image: temporalio/server:1.32.1
     env_file: deploy/temporal/server.env
     environment:
       POSTGRES_PWD: ${TEMPORAL_DB_PASSWORD:-temporal-local-only}
@@ -174,7 +174,7 @@ services:
     stop_grace_period: 30s
 
   temporal-namespace:
-    image: temporalio/admin-tools:1.32.2
+    image: temporalio/admin-tools:1.32.1
     user: root # as in temporal-schema
     command: [sh, /create-namespace.sh]
     environment:
