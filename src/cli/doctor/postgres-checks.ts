@@ -3,6 +3,7 @@ import type { Config } from '../../platform/config.js';
 import { DatabaseClient } from '../../platform/postgres/client.js';
 import { schemaRights, schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
+import { cureOf } from '../../platform/postgres/table-rights.js';
 import {
   levelOf,
   NEWEST_LEVEL,
@@ -132,12 +133,7 @@ function schema(name: DatabaseName, url: string | undefined): Promise<Result> {
       return fail(`at version ${has} of ${newest}`, 'Migrate it: npx order-saga migrate.');
     }
     const missing = await schemaRights(name, client);
-    if (missing !== undefined) {
-      return fail(
-        missing.problem,
-        `As an administrator, run in this database: ${missing.repairs.join(' ')}`,
-      );
-    }
+    if (missing !== undefined) return fail(missing.problem, cureOf(missing));
     if (has === newest && (await lacksTimeout(client))) {
       return warn(
         `at version ${has}, the newest, but behind a pooler or proxy without a statement timeout`,

@@ -43,26 +43,31 @@ export async function missingRights(
   };
 }
 
+export const cureOf = ({ repairs }: MissingRights): string =>
+  `As an administrator, run in this database: ${repairs.join(' ')}`;
+
 /** @throws Error with the statements for an administrator, if this role may not give the rights. */
 export async function giveMissingRights(
-  ...schema: Parameters<typeof missingRights>
+  client: pg.ClientBase,
+  migrations: Migrations,
+  firstTable: string,
 ): Promise<void> {
-  const [client] = schema;
+  const missing = await missingRights(client, migrations, firstTable);
+  if (missing === undefined) return;
   let cause: unknown;
   // Each has its own transaction, because a second table's lock could deadlock with an order.
-  for (const repair of (await missingRights(...schema))?.repairs ?? []) {
+  for (const repair of missing.repairs) {
     await client
       .query(`set local lock_timeout = ${LOCK_TIMEOUT_MS}; ${repair}`)
       .catch((error: unknown) => (cause = error));
   }
   // A grant that is not permitted may only warn, and a concurrent call may have succeeded.
-  const left = await missingRights(...schema);
+  const left = await missingRights(client, migrations, firstTable);
   if (left === undefined) return;
   const why = cause === undefined ? '' : ` (${reasonOf(cause)})`;
-  throw new Error(
-    `${left.problem}, and this login could not change that${why}. As an administrator, run in this database: ${left.repairs.join(' ')}`,
-    { cause },
-  );
+  throw new Error(`${left.problem}, and this login could not change that${why}. ${cureOf(left)}`, {
+    cause,
+  });
 }
 
 /**
