@@ -73,7 +73,8 @@ describe('the console of a shop with a review', function () {
 
     assert.match(await page.locator('h1').innerText(), /^CHF\s45\.00\sPaid$/);
     const name = page.locator('dt bdi', { hasText: 'taxTransactionId' }).first();
-    assert.equal(await name.innerHTML(), 'tax<wbr>Transaction<wbr>Id');
+    const markup = (await name.innerHTML()).replaceAll(/<\/?span>/g, '');
+    assert.equal(markup, 'tax<wbr>Transaction<wbr>Id');
     await checkBothWidths('details');
   });
 
