@@ -20,8 +20,11 @@ system.enableEagerWorkflowStart:
 # Lets a worker run the activity that it has just scheduled, without a trip through the task queue.
 system.enableActivityEagerExecution:
   - value: true
-# Tenants take turns in a backlog. Before server 1.32, switch it on only while the task queues are empty.
-# With it, a server before 1.32.1 can lose a task.
+# Tenants take turns in a backlog. With fairness on, a server before 1.32.1 can lose a task.
+# On server 1.31 or newer, switch it on at any time. On 1.30, set matching.enableMigration first, which carries the
+# queued tasks over. On 1.29, wait until the task queues are empty.
+# Servers 1.29 and 1.30 ignore priorities until fairness is on.
+# Server 1.29 cannot lower the priority of a call that keeps failing.
 matching.enableFairness:
   - value: true
 # Each repair lists workflows, so mass repairs exceed the default of 10 calls a second.

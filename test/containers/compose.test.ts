@@ -26,11 +26,12 @@ const SERVERS = ['postgres', 'temporal', 'temporal-ui'];
 const BOUGHT = ['charge', 'reserve'];
 const REFUNDED = ['charge', 'refund'];
 
-/** One deployment's life, so the tests depend on their order. They paste the page's commands in turn. */
-describe('docs/compose.md, on a Docker engine and in a clone with a strict umask,', function () {
+/** One deployment's life, so the tests depend on their order. They paste the pages' commands in turn. */
+describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone with a strict umask,', function () {
   this.timeout(600_000);
   this.bail(true);
   const { take, left } = openTutorial('docs/compose.md');
+  const backups = openTutorial('docs/backups.md');
   const examples: TestProcess[] = [];
   let shop: Project;
   let up: string;
@@ -262,17 +263,21 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     const stock = await cli('stock list --csv');
     const orders = (await shop.get('/orders?limit=100')).json['orders'] as unknown[];
     await until(async () => (await countWorkflows()) === orders.length);
-    await paste(take(/pg_dump/));
+    await paste(backups.take(/pg_dump/));
     const [backup = '', ...others] = await readdir(join(shop.folder, 'backups'));
     await shop.compose('down', '--volumes');
 
-    restore = `BACKUP=backups/${backup}\n${take(/pg_restore/)}`;
+    restore = `BACKUP=backups/${backup}\n${backups.take(/pg_restore/)}`;
     await writeFile(
       join(shop.folder, 'restore.sql'),
-      await fromDeployment(/update persistent_calls.*/),
+      await fromBackups(/update persistent_calls.*/),
     );
     await paste(
-      restore + take(/migrate/) + take(/restore\.sql/) + take(/up --wait worker/) + take(/doctor/),
+      restore +
+        backups.take(/migrate/) +
+        backups.take(/restore\.sql/) +
+        backups.take(/up --wait worker/) +
+        backups.take(/doctor/),
     );
 
     assert.deepEqual(others, []);
@@ -316,16 +321,16 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
     assert.equal(endpoint.status, 201);
     await writeFile(
       join(shop.folder, 'isolate.sql'),
-      await fromDeployment(/update webhook_endpoints[^`]*/),
+      await fromBackups(/update webhook_endpoints[^`]*/),
     );
 
-    await paste(await fromDeployment(/docker compose .* < isolate\.sql/));
+    await paste(await fromBackups(/docker compose .* < isolate\.sql/));
 
     assert.deepEqual(Object.values((await shop.get('/webhook-endpoints')).json), [[]]);
   });
 
   it('has no other command', () => {
-    assert.deepEqual(left(), []);
+    assert.deepEqual([...left(), ...backups.left()], []);
   });
 
   it('stops each process cleanly', async () => {
@@ -383,8 +388,8 @@ describe('docs/compose.md, on a Docker engine and in a clone with a strict umask
 
   const read = (file: string): Promise<string> => readFile(join(shop.folder, file), 'utf8');
 
-  const fromDeployment = async (text: RegExp): Promise<string> =>
-    text.exec(await read('docs/deployment.md'))![0];
+  const fromBackups = async (text: RegExp): Promise<string> =>
+    text.exec(await read('docs/backups.md'))![0];
 
   const startsOf = (services: readonly string[]): Promise<string[]> =>
     Promise.all(

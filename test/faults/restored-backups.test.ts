@@ -177,7 +177,7 @@ describe('faults: a backup is restored', () => {
     return (await rig.temporal.workflow.count(query)).count;
   }
 
-  /** Stops the server, copies its data and restarts it, as docs/deployment.md describes. */
+  /** Stops the server, copies its data and restarts it, as docs/backups.md describes. */
   async function backup(server: Server, name: string, signal: NodeJS.Signals): Promise<void> {
     await server.end(signal);
     await copy(server.data(), `${rig.folder}/backup-${name}`);

@@ -29,6 +29,7 @@ const PAGES = [
 /** What released code links to, and today's code does not. */
 const RELEASED: readonly Link[] = [
   { from: '0.2.0', file: 'docs/tutorial.md', heading: 'add-a-step-to-the-order-saga' },
+  { from: '0.5.0', file: 'docs/deployment.md', heading: 'share-a-database' },
 ];
 
 /** Files and folders whose messages and comments send the reader to the manual. */
