@@ -11,6 +11,8 @@ import { until } from '../support/until.js';
 
 /** Replaces `npx order-saga`, which takes two seconds to start. The README's test runs the real one. */
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';
+const PRACTICE = sectionOf('demo.md', 'Practice the runbook');
+const [MAKE_STUCK_COMPENSATION = '', MAKE_STUCK_REFUND = '', MAKE_MONEY_KEPT = ''] = PRACTICE;
 const COMPENSATION = sectionOf('operations.md', 'A stuck compensation');
 const REFUND = sectionOf('operations.md', 'A stuck refund');
 const [RETRY_ALL = '', RETRY_ALL_REFUNDS = ''] = sectionOf('operations.md', 'After an outage');
@@ -32,10 +34,11 @@ describe('the manual, pasted into a shell,', function () {
   afterEach(() => heal(stack));
 
   describe('for a stuck compensation,', () => {
-    const [make = '', find = '', retry = '', resolve = ''] = COMPENSATION;
+    const [find = '', retry = '', resolve = ''] = COMPENSATION;
 
     it('finds and retries one, and leaves another alone', async () => {
-      assert.equal(COMPENSATION.length, 4);
+      assert.equal(PRACTICE.length, 3);
+      assert.equal(COMPENSATION.length, 3);
       const other = await makeStuck();
       const orderId = await makeStuck();
 
@@ -76,14 +79,14 @@ describe('the manual, pasted into a shell,', function () {
     });
 
     async function makeStuck(): Promise<string> {
-      await paste(make);
+      await paste(MAKE_STUCK_COMPENSATION);
       await untilStatus(shell.orderId, 'needs_attention');
       return shell.orderId;
     }
   });
 
   describe('for a stuck refund,', () => {
-    const [make = '', find = '', retry = '', resolve = '', check = ''] = REFUND;
+    const [find = '', retry = '', resolve = '', check = ''] = REFUND;
 
     for (const [action, block, state, ledger] of [
       ['retries', retry, 'done', ['charge', 'refund']],
@@ -91,10 +94,10 @@ describe('the manual, pasted into a shell,', function () {
       ['resolves', resolve, 'resolved', ['charge']],
     ] as const) {
       it(`finds and ${action} one`, async () => {
-        assert.equal(REFUND.length, 5);
+        assert.equal(REFUND.length, 4);
         // The shell carries only ORDER_ID from one block to the next.
         const variable = /REFUND_ID=\S+/.exec(
-          await paste(`${make}echo "REFUND_ID=$REFUND_ID"`),
+          await paste(`${MAKE_STUCK_REFUND}echo "REFUND_ID=$REFUND_ID"`),
         )?.[0];
         await until(async () => (await refund())?.needsAttention === true);
 
@@ -115,11 +118,11 @@ describe('the manual, pasted into a shell,', function () {
   });
 
   for (const [action, at, field] of [
-    ['refunds', 1, 'amountRefunded'],
-    ['resolves', 2, 'amountSettled'],
+    ['refunds', 0, 'amountRefunded'],
+    ['resolves', 1, 'amountSettled'],
   ] as const) {
     it(`${action} the money that a cancelled order has kept`, async () => {
-      assert.match(await paste(KEPT[0]!), /needs an operator +money-kept/);
+      assert.match(await paste(MAKE_MONEY_KEPT), /needs an operator +money-kept/);
 
       await paste(KEPT[at]!);
 

@@ -137,7 +137,8 @@ describe('the guides, pasted into a shell:', () => {
     it('makes a refund at the provider', async () => {
       shell.orderId = String((await stack.post(ORDER)).json['orderId']);
 
-      await paste(blocksOf(DEMO).join(''));
+      // test/cli/handbook.test.ts pastes the rest of the page.
+      await paste(blocksOf(DEMO.split('\n## Practice the runbook\n')[0]!).join(''));
 
       await until(async () => (await read(shell.orderId))['amountRefunded'] === 200);
     });
