@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import type { Results } from '../results.js';
 import { ROOT } from '../systems/system.js';
-import { ratiosTable } from './ratios.js';
 import { sizingSection } from './sizing.js';
 import { resultsSection } from './tables.js';
 
@@ -17,11 +16,7 @@ export async function writeReport(results: Results): Promise<void> {
 
 /** @throws Error if the page lacks a pair of markers. */
 export function fillPage(page: string, results: Results): string {
-  const withResults = fill(
-    page,
-    'bench',
-    `${resultsSection(results)}\n\n${ratiosTable(results.rows)}`,
-  );
+  const withResults = fill(page, 'bench', resultsSection(results));
   return fill(withResults, 'sizing', sizingSection(results.rows));
 }
 

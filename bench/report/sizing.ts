@@ -79,7 +79,7 @@ function soldOutCost(rows: readonly Row[]): string[] {
   if (Number.isNaN(regular + local)) return [];
   return [
     paragraph(
-      `**A sold-out order takes ${regular.toFixed(1)} times the CPU of a confirmed one**, or ${local.toFixed(1)} times in local mode.`,
+      `With an instant payment, **a sold-out order takes ${regular.toFixed(1)} times the CPU of a confirmed one**, or ${local.toFixed(1)} times in local mode.`,
       'Allow for that in a sale, where most orders may come too late.',
     ),
   ];

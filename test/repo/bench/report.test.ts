@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { Phase } from '../../../bench/phase.js';
 import { fillPage, PAGE } from '../../../bench/report/page.js';
-import { ratiosTable } from '../../../bench/report/ratios.js';
 import { sizingSection } from '../../../bench/report/sizing.js';
 import type { Results, Row } from '../../../bench/results.js';
 import { orders, REPLAYS, shop, SIZING, soldOut } from '../../../bench/systems/catalog.js';
@@ -25,30 +24,6 @@ const row = (system: SystemName, phase: Phase, figures: Partial<Row>): Row => ({
 });
 
 describe("the benchmark's report:", () => {
-  it('divides by the better peer, and gives no ratio if a peer is missing', () => {
-    const rows = [
-      row('ours', orders(400, 4), { p50Ms: 600 }),
-      row('dbos', orders(400, 4), { p50Ms: 500 }),
-      row('restate', orders(400, 4), { p50Ms: 400 }),
-      row('ours', orders(1_500, 4), { p50Ms: 1_600 }),
-      row('dbos', orders(1_500, 4), { p50Ms: 1_500 }),
-    ];
-
-    assert.match(ratiosTable(rows), /4 in flight \| 400 ms \| 1\.50 \| – \|/);
-  });
-
-  it('divides each mode by its own bare workflow, within a round', () => {
-    const phase = orders(0, 100);
-    const rows = [
-      row('ours-local', phase, { perSecond: 40 }),
-      row('bare-local', phase, { perSecond: 50 }),
-      row('bare', phase, { perSecond: 10 }),
-      row('ours-local', phase, { perSecond: 400, round: 2 }),
-    ];
-
-    assert.match(ratiosTable(rows), /bare workflow \| 0 ms \| – \| 0\.80 \|/);
-  });
-
   it('scales the cost per order, and names the busiest process', () => {
     const cpuMsByPart = { temporal: 20, postgres: 40, api: 5, worker: 10 };
     const text = sizingSection([
@@ -63,12 +38,13 @@ describe("the benchmark's report:", () => {
     assert.match(text, /allows 100 orders\/s, or 125 in local mode/);
   });
 
-  it('divides the CPU of a sold-out order by that of a confirmed one under the same load', () => {
+  it('divides the CPU of a sold-out order by that of a confirmed one under the same load, within a round', () => {
     const text = sizingSection([
       row('ours', SIZING, { cpuMs: 10 }),
       row('ours', orders(0, 100), { cpuMs: 100 }),
       row('ours', soldOut(4), { cpuMs: 900 }),
       row('ours', soldOut(100), { cpuMs: 150 }),
+      row('ours', soldOut(100), { cpuMs: 900, round: 2 }),
       row('ours-local', orders(0, 100), { cpuMs: 50 }),
       row('ours-local', soldOut(100), { cpuMs: 95 }),
     ]).replaceAll('\n', ' ');
