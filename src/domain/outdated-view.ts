@@ -40,7 +40,8 @@ export function withRejection(
 
 /**
  * Whether the compensation's rejection is about its own refund. The service also rejects it if another refund has failed,
- * so the view must show all the other money as paid back.
+ * so the view must show all the other money as paid back. The worker reads the payment before it stores such a
+ * rejection, so that `order.needs_attention` has the right amounts. This rule decides if that read fails.
  */
 export function isCompensationRejected(
   order: OrderFacts,

@@ -93,8 +93,8 @@ const LEAST_RATES = {
 const SMALL_CATALOG_SHARE = 0.7;
 
 /**
- * A longer run of 429s cancels an order, however crowded the service is (docs/backlogs.md). At a counting window with
- * the small catalog, one of a cell's orders has such a run on a few seeds.
+ * A longer run of 429s cancels an order, however crowded the service is (src/pacing/streaks.ts). At a counting
+ * window with the small catalog, one of a cell's orders has such a run on a few seeds.
  */
 const UNLUCKY_RUN = 30;
 

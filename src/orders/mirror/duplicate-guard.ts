@@ -1,4 +1,10 @@
-/** Stops a refund that someone may have made at the provider already. Two refunds of one amount can both be meant, so an operator decides. */
+/**
+ * Stops a refund that someone may have made at the provider already. Two refunds of one amount can both be meant, so an
+ * operator decides.
+ *
+ * The guard runs in the worker, because the payment service cannot tell an operator's retry from an automatic one. A
+ * compensation needs no guard, because it refunds only what remains.
+ */
 import { isLive, dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { whyNotSent } from '../refund-documents.js';

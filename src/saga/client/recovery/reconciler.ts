@@ -119,6 +119,10 @@ export async function reconcileOnce(
     return !states.includes('failed');
   }
 
+  /**
+   * A stuck call can succeed although Temporal has timed its attempt out. The row then has the result, but the workflow
+   * still backs off or waits for an operator. `recover` signals it, once no other call of the saga needs an operator.
+   */
   async function recoverOne(saga: Bound, row: OpenSaga): Promise<string> {
     checkIn?.();
     const ids = { [saga.definition.idField]: row.id };
