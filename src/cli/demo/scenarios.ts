@@ -1,5 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { slugOf } from '../../client/errors.js';
+import type { ApiResponse } from '../../client/index.js';
+import type { RecordedCall } from '../explain/evidence.js';
+import { table } from '../terminal.js';
 import { until } from './stack.js';
 import type { DemoSession } from './session.js';
 
@@ -8,9 +11,12 @@ const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 
 const CONFIRMED = { charges: 1, reservations: 1 };
 
+/** The longest delay that a service accepts. The caller times out first. */
+const HANG_MS = 600_000;
+
 type Scenario = (session: DemoSession) => Promise<void>;
 
-/** Sends one key eleven times with the same order, and once with a different one. */
+/** Sends one key twice with the same order, and once with a different one. */
 const repeatedKey: Scenario = async ({ title, say, post, expect, checkLedgers }) => {
   const key = randomUUID();
   title('An order');
@@ -19,16 +25,12 @@ const repeatedKey: Scenario = async ({ title, say, post, expect, checkLedgers })
   expect(`201 confirmed: ${orderId}`, [first.status, first.json['status']], [201, 'confirmed']);
   await checkLedgers(orderId, CONFIRMED);
 
-  title('The same key again, ten times at once');
-  const again = await Promise.all(Array.from({ length: 10 }, () => post(ORDER, key)));
-  const replayed = again.filter(
-    ({ status, headers }) => status === 201 && headers.get('idempotent-replayed') === 'true',
-  );
-  expect('all ten replay the first response', replayed.length, 10);
+  title('The same key again');
+  const again = await post(ORDER, key);
   expect(
-    'all ten name the same order',
-    [...new Set(again.map(({ json }) => json['orderId']))],
-    [orderId],
+    '201 with Idempotent-Replayed: the stored response of the same order',
+    [again.status, again.headers.get('idempotent-replayed'), again.json],
+    [201, 'true', first.json],
   );
   await checkLedgers(orderId, CONFIRMED);
 
@@ -43,6 +45,42 @@ const repeatedKey: Scenario = async ({ title, say, post, expect, checkLedgers })
   await checkLedgers(orderId, CONFIRMED);
 };
 
+const duplicateStarts: Scenario = async (session) => {
+  const { title, say, post, expect, checkLedgers, untilEnded } = session;
+  title('A new key, ten times at once');
+  await session.faults('payment', [{ operation: 'charge', fault: 'hold' }]);
+  say('The payment service holds the charge until nine requests have their response.');
+  const key = randomUUID();
+  const responses: ApiResponse[] = [];
+  const request = async (number: number): Promise<void> => {
+    const response = await post(ORDER, key, null);
+    const { status, json } = response;
+    say(
+      `request ${String(number).padStart(2)}: ${status} ${slugOf(json) || String(json['status'])}`,
+    );
+    responses.push(response);
+    if (responses.length !== 9) return;
+    await session.faults('payment', []);
+    await session.release('payment');
+  };
+  await Promise.all(Array.from({ length: 10 }, (_, index) => request(index + 1)));
+  const started = responses.filter(({ status }) => status < 300);
+  const rejected = responses.filter(({ json }) => slugOf(json) === 'request-in-progress');
+  expect(
+    'one starts the order, and nine are rejected as duplicates',
+    [started.length, rejected.length],
+    [1, 9],
+  );
+  const orderId = String(started[0]?.json['orderId']);
+  expect('the order ends confirmed', (await untilEnded(orderId)).status, 'confirmed');
+  const { order, others, workflow } = await checkLedgers(orderId, CONFIRMED);
+  expect(
+    `Temporal has one workflow for the key: ${order.workflowId}`,
+    { runs: workflow?.runs, otherOrders: others.length },
+    { runs: 1, otherOrders: 0 },
+  );
+};
+
 const soldOut: Scenario = async ({ title, post, expect, checkLedgers }) => {
   title('Sold out: the charge is refunded');
   const response = await post(SOLD_OUT, randomUUID());
@@ -52,6 +90,34 @@ const soldOut: Scenario = async ({ title, post, expect, checkLedgers }) => {
     [422, 'out-of-stock'],
   );
   await checkLedgers(String(response.json['orderId']), { charges: 1, refunds: 1 });
+};
+
+const reverseOrder: Scenario = async (session) => {
+  const { title, say, post, send, expect, checkLedgers, calls, untilEnded } = session;
+  title('An order that fails after both steps is compensated in reverse order');
+  await session.faults('inventory', [
+    { operation: 'reserve', fault: 'delay-after', delayMs: HANG_MS },
+  ]);
+  const accepted = await post(ORDER, randomUUID(), 'respond-async');
+  const orderId = String(accepted.json['orderId']);
+  // On a slow machine, a call may be repeated. The repeat has no effect.
+  const effects = async (): Promise<readonly RecordedCall[]> =>
+    (await calls(orderId)).filter(({ effect }) => effect);
+  await until('the stock is reserved', async () => (await effects()).length >= 2);
+  say('The order is charged and its stock is reserved, but the inventory service never responds.');
+  const { status } = await send(`/orders/${orderId}/cancel`);
+  expect('the client gives up and cancels: 202', status, 202);
+  expect('the order ends cancelled', (await untilEnded(orderId)).status, 'cancelled');
+  await session.faults('inventory', []);
+  const received = await effects();
+  say('The services got these calls:');
+  table(received.map(({ at, operation, key }) => [`  ${at}`, operation, key])).forEach(say);
+  expect(
+    'the release comes before the refund, and each call has its own key',
+    [received.map(({ operation }) => operation), new Set(received.map(({ key }) => key)).size],
+    [['charge', 'reserve', 'release', 'refund'], 4],
+  );
+  await checkLedgers(orderId, { ...CONFIRMED, refunds: 1, releases: 1 });
 };
 
 const killedWorker: Scenario = async (session) => {
@@ -129,7 +195,9 @@ const stuckCompensation: Scenario = async (session) => {
 
 export const SCENARIOS: readonly Scenario[] = [
   repeatedKey,
+  duplicateStarts,
   soldOut,
+  reverseOrder,
   killedWorker,
   lateCharge,
   stuckCompensation,

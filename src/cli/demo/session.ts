@@ -5,7 +5,7 @@ import type { ApiResponse, Order } from '../../client/index.js';
 import { isFinal } from '../../saga/model/index.js';
 import { countsInWords, countsOf } from '../explain/counts.js';
 import type { Counts } from '../explain/counts.js';
-import type { RecordedCall } from '../explain/evidence.js';
+import type { Evidence, RecordedCall } from '../explain/evidence.js';
 import { investigate } from '../explain/explain.js';
 import { ledgerLines } from '../explain/show.js';
 import { credentialOf } from '../deployment.js';
@@ -19,18 +19,20 @@ import type { DemoStack } from './stack.js';
 export interface DemoSession {
   readonly title: (text: string) => void;
   readonly say: (text: string) => void;
-  readonly post: (body: object, key: string, prefer?: string) => Promise<ApiResponse>;
+  /** @param prefer null for no `Prefer` header. With one, a duplicate request joins the open order. */
+  readonly post: (body: object, key: string, prefer?: string | null) => Promise<ApiResponse>;
   /** Posts with the operator's token to an `/undo/` route, and otherwise with the tenant's. */
   readonly send: (path: string, body?: object) => Promise<ApiResponse>;
   /** Prints a result. If it is not the expected one, the demo continues and fails at the end. */
   readonly expect: (what: string, found: unknown, expected: unknown) => void;
   /** Prints an order's ledger entries, and compares them with the expected counts and with its other records. */
-  readonly checkLedgers: (orderId: string, expected: Partial<Counts>) => Promise<void>;
+  readonly checkLedgers: (orderId: string, expected: Partial<Counts>) => Promise<Evidence>;
   readonly untilEnded: (orderId: string) => Promise<Order>;
   readonly untilStatus: (orderId: string, status: string) => Promise<void>;
   readonly faults: (service: 'payment' | 'inventory', faults: readonly object[]) => Promise<void>;
   /** Releases the calls that a service holds. @returns how many there were. */
   readonly release: (service: 'payment' | 'inventory') => Promise<number>;
+  /** The calls that both services got for an order, in order of arrival. */
   readonly calls: (orderId: string) => Promise<readonly RecordedCall[]>;
   readonly stack: DemoStack;
 }
@@ -39,6 +41,8 @@ export interface Tally {
   readonly wrong: readonly string[];
   readonly total: Counts;
 }
+
+const SERVICES = ['payment', 'inventory'] as const;
 
 const ZERO_COUNTS: Counts = {
   orders: 0,
@@ -84,19 +88,20 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
       tenant.rawRequest('/orders', {
         method: 'POST',
         body,
-        headers: { 'idempotency-key': key, prefer },
+        headers: { 'idempotency-key': key, ...(prefer !== null && { prefer }) },
       }),
     send: (path, body) =>
       (path.includes('/undo/') ? operator : tenant).rawRequest(path, { method: 'POST', body }),
     checkLedgers: async (orderId, expected) => {
       const { evidence, contradictions } = await investigate(deployment, orderId, {});
-      for (const name of ['payment', 'inventory'] as const) {
+      for (const name of SERVICES) {
         for (const line of ledgerLines(evidence[name].ledger, name)) say(line);
       }
       const counts = countsOf(evidence);
       counted.set(orderId, counts);
       expect(countsInWords(counts), counts, { ...ZERO_COUNTS, orders: 1, ...expected });
       if (contradictions.length > 0) expect('no record contradicts another', contradictions, []);
+      return evidence;
     },
     untilEnded: async (orderId) => {
       let order = await read(orderId);
@@ -120,11 +125,9 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
       return (response as { readonly released: number }).released;
     },
     calls: async (orderId) => {
-      const seen = await callDemoService('payment', {
-        method: 'GET',
-        path: `/calls?orderId=${orderId}`,
-      });
-      return seen as readonly RecordedCall[];
+      const request: ServiceCall = { method: 'GET', path: `/calls?orderId=${orderId}` };
+      const seen = await Promise.all(SERVICES.map((name) => callDemoService(name, request)));
+      return (seen.flat() as RecordedCall[]).sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
     },
   };
   return { session, tally };

@@ -27,12 +27,19 @@ describe('npm run demo', function () {
 
     assert.deepEqual(stripe.requests, []);
     const titles = [...stdout.matchAll(/^([0-9]+)\. (.*)$/gm)].map(([, number = '']) => number);
-    assert.deepEqual(titles, ['1', '2', '3', '4', '5', '6', '7']);
+    assert.deepEqual(titles, ['1', '2', '3', '4', '5', '6', '7', '8', '9']);
+    assert.equal(stdout.match(/request +\d+: 20[12] /g)?.length, 1);
+    assert.equal(stdout.match(/request +\d+: 409 request-in-progress/g)?.length, 9);
+    assert.match(stdout, /✓ Temporal has one workflow for the key/);
+    assert.match(
+      stdout,
+      /Z +charge +(ORD-\w+):pay\n.* reserve +\1:inv\n.* release +\1:comp:inv\n.* refund +\1:comp:pay\n/,
+    );
     assert.doesNotMatch(stdout, /✗|WRONG/);
     assert.ok([...stdout.matchAll(/✓/g)].length >= 18, stdout);
     assert.match(
       stdout,
-      /\nEvery count is right: 5 orders, 4 charges, 2 refunds, 2 reservations, 0 releases, 1 charge blocked, 1 reservation blocked, in [0-9]+ s\.\n$/,
+      /\nEvery count is right: 7 orders, 6 charges, 3 refunds, 4 reservations, 1 release, 1 charge blocked, 1 reservation blocked, in [0-9]+ s\.\n$/,
     );
     assert.equal(stderr.match(/^Starting Postgres/gm)?.length, 1);
     assert.match(stdout, /arrives: (1 delayed call is|(?!1 )[0-9]+ delayed calls are) released/);
