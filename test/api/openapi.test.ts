@@ -9,6 +9,7 @@ import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { STEP_NAMES } from '../../src/workflows/order-saga.js';
+import { isAddedProblem } from '../support/added-steps.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { sharedTemporal } from '../support/temporal.js';
@@ -152,6 +153,23 @@ describe('/openapi.json', () => {
         lists.filter((values) => values.some((value) => mayGrow.has(value))),
         [],
       );
+    });
+
+    it('a pattern for problem types that allows any name of an added step', () => {
+      for (const name of ['Problem', 'ProblemType']) {
+        const { properties } = document.components!.schemas![name]!;
+        const pattern = new RegExp((properties!['type'] as { pattern: string }).pattern);
+
+        for (const step of ['giftMessage', 'gift_message', '3pl']) {
+          assert.match(`/problems/${step}-unavailable`, pattern);
+        }
+      }
+    });
+
+    it('built-in problem types that match the pattern in older clients', () => {
+      for (const slug of ALL_PROBLEMS.keys()) {
+        if (!isAddedProblem(slug)) assert.match(slug, /^[a-z-]+$/);
+      }
     });
 
     it('stable schema names, and no titles', () => {
@@ -458,7 +476,11 @@ describe('/openapi.json', () => {
       const isRetired = (slug: string): boolean =>
         slug === 'engine-unavailable' && ACTIONS.includes(id);
       const provocable = slugsOf(operation).filter(
-        (slug) => !OF_ANY_REQUEST.includes(slug) && !needsLoad(slug) && !isRetired(slug),
+        (slug) =>
+          !OF_ANY_REQUEST.includes(slug) &&
+          !needsLoad(slug) &&
+          !isRetired(slug) &&
+          !isAddedProblem(slug),
       );
 
       assert.deepEqual(

@@ -2,7 +2,7 @@
 import { createActivities } from '../../src/activities/index.js';
 import type { Activities } from '../../src/activities/index.js';
 import { declaredNameOf } from '../../src/domain/added-steps.js';
-import { stepOf } from '../../src/saga/model/index.js';
+import { expiredReason, stepOf, unavailableReason } from '../../src/saga/model/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { startStandIn } from './stand-in.js';
 import type { Respond } from './stand-in.js';
@@ -31,6 +31,17 @@ const ADDED_ACTIVITIES = Object.keys(orderSaga.steps)
   .flatMap(({ run, compensate }) => (compensate === undefined ? [run] : [run, compensate]));
 
 export const isAddedActivity = (name: string): boolean => ADDED_ACTIVITIES.includes(name);
+
+const reasonsOf = (name: string): string[] => [
+  unavailableReason(name),
+  expiredReason(name),
+  ...Object.values(stepOf(orderSaga, name).rejections ?? {}),
+];
+
+/** Whether only an added step can end an order with this problem. */
+export const isAddedProblem = (slug: string): boolean =>
+  Object.keys(orderSaga.steps).flatMap(reasonsOf).includes(slug) &&
+  !BUILT_IN.flatMap(reasonsOf).includes(slug);
 
 /** Adds the real activities of each added step, so that the workflow gets their results. They call the stand-ins. */
 export const withAddedActivities = (builtIn: Partial<Activities>): Activities =>

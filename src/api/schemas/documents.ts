@@ -22,7 +22,8 @@ export const Check = component(
 
 const problemType = {
   type: Type.String({
-    pattern: '^/problems/[a-z-]+$',
+    // A fork's step gives its name to a type, as in `/problems/giftMessage-unavailable`.
+    pattern: '^/problems/.+$',
     description: 'Identifies the problem. Branch on this field. Later releases may add types.',
   }),
   title: Type.String({ description: 'A summary for people. Its wording may change.' }),

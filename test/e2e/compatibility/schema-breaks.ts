@@ -23,6 +23,13 @@ const UPPER_LIMITS = ['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems', 'm
 const NOT_COMPARED =
   /^(title|description|examples?|deprecated|default|x-.*|type|properties|required|items)$/;
 
+/**
+ * Releases up to 0.7.0 have a pattern for problem types that a fork's steps can break. The built-in types still match it,
+ * which test/api/openapi.test.ts checks.
+ */
+const isCorrected = (was: unknown, is: unknown): boolean =>
+  was === '^/problems/[a-z-]+$' && is === '^/problems/.+$';
+
 const ajv = new Ajv2020({ strict: false, validateFormats: false });
 
 /**
@@ -79,7 +86,8 @@ function* variantBreaks(
     yield* presenceBreaks(was, is, direction, `${at}.${name}`);
   }
   for (const keyword of direction === 'request' ? ['default'] : ['format', 'pattern']) {
-    if (keyword in old && !isDeepStrictEqual(old[keyword], now[keyword]))
+    const [was, is] = [old[keyword], now[keyword]];
+    if (keyword in old && !isDeepStrictEqual(was, is) && !isCorrected(was, is))
       yield `${at}: ${keyword} changed`;
   }
   const values = 'const' in old ? [old['const']] : old.enum;
