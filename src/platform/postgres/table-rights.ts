@@ -73,6 +73,8 @@ export async function giveMissingRights(
 /**
  * The role becomes the table's owner, because a later migration that it runs may have to change the table. It gets only a
  * grant if it cannot create objects, and so runs no migration, or if the present owner would lose its own rights.
+ *
+ * Rows are only added to `order_money_times`, so a shop may have granted no more than that by hand.
  */
 const UNUSABLE_TABLES = `
   select first.relowner::regrole::text as role, ours.oid::regclass::text as name, format(
@@ -84,6 +86,7 @@ const UNUSABLE_TABLES = `
   where first.oid = to_regclass($1)
     and ours.oid in (select to_regclass(name) from unnest($2::text[]) as name)
     and exists (
-      select from unnest('{select,insert,update,delete}'::text[]) as privilege
+      select from unnest(case ours.relname
+        when 'order_money_times' then '{select,insert}'::text[] else '{select,insert,update,delete}' end) as privilege
       where not has_table_privilege(first.relowner, ours.oid, privilege))
   order by name`;

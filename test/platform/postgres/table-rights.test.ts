@@ -157,16 +157,16 @@ describe('the rights to the tables after migrate', () => {
     assert.equal(await ownerOf('order_money_times'), owner);
   });
 
-  it('changes nothing if the rights were granted by hand', async () => {
-    await breakWith070('orders');
-    await database.pool.query(
-      `grant select, insert, update, delete on order_money_times to "${owner}"`,
-    );
+  for (const rights of ['select, insert, update, delete', 'select, insert']) {
+    it(`changes nothing if ${rights} were granted by hand`, async () => {
+      await breakWith070('orders');
+      await database.pool.query(`grant ${rights} on order_money_times to "${owner}"`);
 
-    for (const login of LOGINS) await migrate('orders', urlOf(login));
+      for (const login of LOGINS) await migrate('orders', urlOf(login));
 
-    assert.equal(await ownerOf('order_money_times'), await ownerOf('customers'));
-  });
+      assert.equal(await ownerOf('order_money_times'), await ownerOf('customers'));
+    });
+  }
 
   it('works if only the administrator can create objects, and is no superuser', async () => {
     await migrateTo('0.6.0', 'orders', 'owner');
