@@ -124,6 +124,40 @@ describe('faults: a backup is restored', () => {
     assert.deepEqual(await held(rig, orderId), NOTHING);
   }).timeout(240_000);
 
+  it('restores both from before a resolve: a resolve that is repeated before a worker starts stops the refund', async () => {
+    const { api, worker } = rig.roles;
+    await rig.payment.faults([{ operation: 'refund', fault: 'error-before', status: 503 }]);
+    const soldOut = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+    const orderId = String((await rig.post(soldOut, { headers: ASYNC })).json['orderId']);
+    const path = `/orders/${orderId}`;
+    const body = { step: 'payment', who: 'ada', why: 'bank transfer', paidOutside: true };
+    const resolve = () =>
+      retried(() => rig.send(`${path}/undo/resolve`, { body, token: 'ops-token' }));
+    await until(async () => (await rig.get(path)).json['status'] === 'needs_attention');
+    await Promise.all([
+      backup(rig.databases.orders, 'orders', FAST),
+      backup(rig.temporalServer, 'temporal', 'SIGTERM'),
+    ]);
+    assert.equal((await resolve()).status, 202);
+    await Promise.all([api.stop(), worker.stop()]);
+    await rig.payment.faults([]);
+    await Promise.all([
+      restore(rig.databases.orders, 'orders', FAST),
+      restore(rig.temporalServer, 'temporal', 'SIGTERM'),
+    ]);
+
+    await api.start();
+    assert.equal((await resolve()).status, 202);
+    await worker.start();
+
+    assert.equal(await ended(rig, orderId), 'cancelled');
+    const calls = await rig.payment.calls(orderId);
+    assert.deepEqual(
+      calls.filter(({ effect }) => effect).map(({ operation }) => operation),
+      ['charge'],
+    );
+  }).timeout(240_000);
+
   async function compensate(url: string, key: string, body: object): Promise<void> {
     const headers = { 'content-type': 'application/json', 'idempotency-key': key };
     const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
