@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import { NativeConnection, Worker } from '@temporalio/worker';
+import { builtInSteps } from '../support/added-steps.js';
 import { loseWorkflow, untilClosed } from '../support/background.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
@@ -33,7 +34,8 @@ describe('GET /orders/{orderId}', () => {
     assert.equal(status, 200);
     assert.equal(headers['cache-control'], 'no-store');
     const { createdAt, updatedAt, ...rest } = json;
-    const steps = json['steps'] as { startedAt: string; endedAt: string }[];
+    const steps = builtInSteps(json['steps']);
+    rest['steps'] = steps;
     assert.deepEqual(rest, {
       orderId,
       sagaId,
@@ -80,7 +82,7 @@ describe('GET /orders/{orderId}', () => {
 
     assert.equal(json['status'], 'cancelled');
     assert.equal(json['reason'], 'out-of-stock');
-    const steps = json['steps'] as Record<string, string>[];
+    const steps = builtInSteps(json['steps']);
     assert.deepEqual(
       steps.map(({ state, compensationState }) => [state, compensationState]),
       [
@@ -107,7 +109,7 @@ describe('GET /orders/{orderId}', () => {
     assert.equal(json['status'], 'processing');
     assert.equal(json['temporalUi'], null);
     assert.equal(json['reason'], null);
-    const steps = json['steps'] as Record<string, string>[];
+    const steps = builtInSteps(json['steps']);
     assert.deepEqual(
       steps.map(({ name, state, compensationState }) => [name, state, compensationState]),
       [
@@ -124,8 +126,8 @@ describe('GET /orders/{orderId}', () => {
 
     await until(async () => {
       const { json } = await idle.get(placed.headers['location']!);
-      const [payment] = json['steps'] as Record<string, string>[];
-      return json['status'] === 'processing' && payment?.['state'] === 'running';
+      const [payment] = builtInSteps(json['steps']);
+      return json['status'] === 'processing' && payment?.state === 'running';
     });
 
     assert.equal(query.mock.callCount(), 0);

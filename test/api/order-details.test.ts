@@ -4,6 +4,7 @@ import Stripe from 'stripe';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { DEADLINE_ERROR } from '../../src/saga/common/index.js';
+import { builtInSteps } from '../support/added-steps.js';
 import { eventsOf } from '../support/order-runs.js';
 import { until } from '../support/until.js';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
@@ -86,7 +87,7 @@ describe('an API with ORDER_DEFAULTS=off and a Stripe webhook secret', () => {
     );
 
     assert.deepEqual(
-      (await read(order)).steps.map(({ lastError }) => lastError),
+      builtInSteps((await read(order)).steps).map(({ lastError }) => lastError),
       ['returned 503', DEADLINE_ERROR],
     );
   });

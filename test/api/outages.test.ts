@@ -3,6 +3,7 @@ import { keyedRequests } from '../../src/orders/metrics.js';
 import { randomUUID } from 'node:crypto';
 import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
 import { digestOf } from '../../src/saga/client/index.js';
+import { builtInSteps } from '../support/added-steps.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
 import { loseRecord } from '../support/records.js';
@@ -122,7 +123,7 @@ describe('while Temporal is down', () => {
 
     assert.equal(order.status, 200);
     assert.deepEqual(
-      (order.json['steps'] as { state: string }[]).map(({ state }) => state),
+      builtInSteps(order.json['steps']).map(({ state }) => state),
       ['pending', 'pending'],
     );
   });

@@ -6,6 +6,7 @@ import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { startAddedServices } from '../support/added-steps.js';
 import { built, ROOT } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -57,7 +58,13 @@ describe('the go-live checklist, with the manual’s production.env,', () => {
     stripe = await startFakeStripe();
     cwd = temporaryFolder('go-live');
     const ports = await freeStackPorts();
-    env = { ...ports, STRIPE_API_URL: stripe.url, TASK_QUEUE: 'go-live', HOME: cwd };
+    env = {
+      ...ports,
+      ...(await startAddedServices()),
+      STRIPE_API_URL: stripe.url,
+      TASK_QUEUE: 'go-live',
+      HOME: cwd,
+    };
     await writeFile(join(cwd, 'stripe-key'), stripe.secretKey);
     await writeFile(join(cwd, 'production.env'), await productionEnv());
     await run('migrate');

@@ -5,6 +5,7 @@ import type pg from 'pg';
 import { temporaryFolder } from '../../hammer/cleanup.js';
 import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { startAddedServices } from '../support/added-steps.js';
 import { built, ROOT } from '../support/build.js';
 import { openPool } from '../support/postgres.js';
 import { execute } from '../support/process.js';
@@ -175,6 +176,7 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
       DATABASE_URL: through(links['worker-postgres'], orders.url()),
       PAYMENT_URL: `http://127.0.0.1:${links['worker-payment'].port}`,
       INVENTORY_URL: `http://127.0.0.1:${links['worker-inventory'].port}`,
+      ...(await startAddedServices()),
       ...temporalAt(links['worker-temporal']),
     },
     payment: {

@@ -2,6 +2,7 @@
 import { createActivities } from '../../src/activities/index.js';
 import type { Activities } from '../../src/activities/index.js';
 import { declaredNameOf } from '../../src/domain/added-steps.js';
+import type { StepDocument } from '../../src/orders/documents.js';
 import { expiredReason, stepOf, unavailableReason } from '../../src/saga/model/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { startStandIn } from './stand-in.js';
@@ -24,6 +25,10 @@ const BUILT_IN = ['check', 'payment', 'inventory', 'custom', 'capture'];
 
 /** @param name in a plan, such as `custom#points`. */
 export const isBuiltIn = (name: string): boolean => BUILT_IN.includes(declaredNameOf(name));
+
+/** An order's `steps`, without the added ones. */
+export const builtInSteps = (steps: unknown): StepDocument[] =>
+  (steps as StepDocument[]).filter(({ name }) => isBuiltIn(name));
 
 const ADDED_ACTIVITIES = Object.keys(orderSaga.steps)
   .filter((name) => !isBuiltIn(name))

@@ -8,6 +8,7 @@ import { freePort } from '../../src/platform/http/free-port.js';
 import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../../src/platform/temporal/connect.js';
 import { pollersOf } from '../../src/platform/temporal/pollers.js';
+import { startAddedServices } from '../support/added-steps.js';
 import { built, ROOT } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import { startProcess } from '../support/process.js';
@@ -48,6 +49,7 @@ describe('a starting process', () => {
       INVENTORY_TOKEN: 'token',
       [`${urlVariable}_FILE`]: join(folder, 'url'),
       [portVariable]: String(port),
+      ...(await startAddedServices()),
       ...more,
     };
     const running = startProcess(process.execPath, ['bin/order-saga.js', 'start', name], {
