@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { orderSaga } from '../../../src/workflows/order-saga.js';
+import { isBuiltIn } from '../../support/added-steps.js';
 import { ROOT } from '../../support/build.js';
 import { filesBelow } from '../../support/repository.js';
 import { blocksOf } from '../../support/shell.js';
@@ -29,13 +31,10 @@ describe('the tutorial', () => {
     const text = readFileSync(join(ROOT, patch), 'utf8');
 
     assert.ok(line !== '' && text.includes(line));
-    // A reader who has followed the tutorial has applied it already.
-    const isApplied = readFileSync(join(ROOT, 'src/workflows/place-order.ts'), 'utf8').includes(
-      line,
-    );
-    execFileSync('git', ['apply', '--check', ...(isApplied ? ['--reverse'] : []), patch], {
-      cwd: ROOT,
-    });
+    // A fork's own steps change the lines around the patch.
+    if (Object.keys(orderSaga.steps).every(isBuiltIn)) {
+      execFileSync('git', ['apply', '--check', patch], { cwd: ROOT });
+    }
   });
 });
 
