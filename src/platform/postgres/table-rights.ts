@@ -19,6 +19,8 @@ const COMMENTS = /--.*|\/\*[^]*?\*\//g;
 const CREATED_TABLE =
   /\bcreate\s+(?:unlogged\s+)?table\s+(?:if\s+not\s+exists\s+)?((?:"[^"]+"|[\w.])+)/gi;
 
+const FIRST_FORK_VERSION = 9000;
+
 /** All requests queue behind a change of owner that waits for its table. */
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -29,12 +31,10 @@ export async function missingRights(
   firstTable: string,
 ): Promise<MissingRights | undefined> {
   const files = await migratorOf(client, migrations).getMigrations();
-  const created = files.flatMap((file) =>
-    [...file.getSql().replaceAll(COMMENTS, '').matchAll(CREATED_TABLE)].map(([, name]) => name),
-  );
+  const ofFork = files.filter(({ version }) => version >= FIRST_FORK_VERSION);
   const { rows } = await client.query<{ role: string; name: string; repair: string }>(
     UNUSABLE_TABLES,
-    [firstTable, [migrations.table, ...created]],
+    [firstTable, [migrations.table, ...files.flatMap(tablesOf)], ofFork.flatMap(tablesOf)],
   );
   if (rows[0] === undefined) return undefined;
   return {
@@ -42,6 +42,12 @@ export async function missingRights(
     repairs: rows.map(({ repair }) => repair),
   };
 }
+
+/** Leaves out a name with a schema, because a fork's migration may create a table that is not for the app. */
+const tablesOf = (file: { readonly getSql: () => string }): string[] =>
+  [...file.getSql().replaceAll(COMMENTS, '').matchAll(CREATED_TABLE)]
+    .map(([, name = '']) => name)
+    .filter((name) => !name.includes('.'));
 
 export const cureOf = ({ repairs }: MissingRights): string =>
   `As an administrator, run in this database: ${repairs.join(' ')}`;
@@ -74,7 +80,8 @@ export async function giveMissingRights(
  * The role becomes the table's owner, because a later migration that it runs may have to change the table. It gets only a
  * grant if it cannot create objects, and so runs no migration, or if the present owner would lose its own rights.
  *
- * Rows are only added to `order_money_times`, so a shop may have granted no more than that by hand.
+ * Rows are only added to `order_money_times`, so a shop may have granted no more than that by hand. Only a fork knows
+ * what its own tables need, so any right will do there. `has_table_privilege` accepts a list if the role has one of them.
  */
 const UNUSABLE_TABLES = `
   select first.relowner::regrole::text as role, ours.oid::regclass::text as name, format(
@@ -86,7 +93,9 @@ const UNUSABLE_TABLES = `
   where first.oid = to_regclass($1)
     and ours.oid in (select to_regclass(name) from unnest($2::text[]) as name)
     and exists (
-      select from unnest(case ours.relname
-        when 'order_money_times' then '{select,insert}'::text[] else '{select,insert,update,delete}' end) as privilege
+      select from unnest(case
+        when ours.oid in (select to_regclass(name) from unnest($3::text[]) as name) then array['select, insert, update, delete']
+        when ours.relname = 'order_money_times' then array['select', 'insert']
+        else array['select', 'insert', 'update', 'delete'] end) as privilege
       where not has_table_privilege(first.relowner, ours.oid, privilege))
   order by name`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { cp } from 'node:fs/promises';
-import { basename } from 'node:path';
+import { cp, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
 import { temporaryFolder } from '../../../hammer/cleanup.js';
@@ -9,6 +9,7 @@ import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../src/platform/postgres/migrate.js';
+import { giveMissingRights } from '../../../src/platform/postgres/table-rights.js';
 import { applyMigrations } from '../../../src/saga/postgres/index.js';
 import { DATABASES as VARIABLES } from '../../support/databases.js';
 import { createDatabase } from '../../support/postgres.js';
@@ -177,6 +178,39 @@ describe('the rights to the tables after migrate', () => {
     await migrate('orders', urlOf('member'));
 
     assert.deepEqual(await unusable(), ['customers']);
+  });
+
+  describe('with a fork’s migration that an administrator has run', () => {
+    /** @returns the check with which `migrate` ends. */
+    async function fork(sql: string): Promise<(login: Login) => Promise<void>> {
+      await as('owner', (client) => client.query('create table claims ()'));
+      const folder = temporaryFolder('migrations');
+      await writeFile(join(folder, '9000.do.fork.sql'), sql);
+      await database.pool.query(sql);
+      const migrations = { folder: pathToFileURL(folder), table: 'schema_versions' };
+      return (login) => as(login, (client) => giveMissingRights(client, migrations, 'claims'));
+    }
+
+    it('gives the owner a table to which it has no right', async () => {
+      const check = await fork('CREATE TABLE IF NOT EXISTS "gifts" (id integer)');
+
+      await check('superuser');
+
+      assert.equal(await ownerOf('gifts'), owner);
+    });
+
+    for (const [kind, sql] of Object.entries({
+      'whose rights it has limited': 'create table log (); grant insert on log to public',
+      'in a schema that the owner cannot use': 'create schema reports; create table reports.log ()',
+    })) {
+      it(`leaves a table ${kind}`, async () => {
+        const check = await fork(sql);
+
+        for (const login of LOGINS) await check(login);
+
+        assert.equal(await ownerOf('log'), await ownerOf('customers'));
+      });
+    }
   });
 
   it('takes no table from a role that would lose its rights, such as the other service’s', async () => {
