@@ -7,6 +7,7 @@ import type { Order } from '../../src/client/index.js';
 import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../console/browser.js';
+import { builtInSteps, isBuiltIn } from '../support/added-steps.js';
 import { loseRows } from '../support/records.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
@@ -39,6 +40,8 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       .filter(({ orderId }) => orderId === id)
       .map(({ name, kind }) => `${name} ${kind}`);
   const read = async (id: string) => (await stack.get(`/orders/${id}`)).json as Order;
+  const stepOf = async (id: string, name: string) =>
+    (await read(id)).steps.find((step) => step.name === name);
   const untilIs = (id: string, status: string) =>
     until(async () => (await read(id)).status === status);
   const cli = (args: string[], env = {}) =>
@@ -215,9 +218,13 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
       const wrong = await cli(['ops', action, id, 'custom#other', '--why', 'test']);
       await cli(['ops', action, id, 'custom#points', '--why', 'test']);
 
-      assert.match(wrong.err, /one of payment, inventory, custom#points, custom#label/);
+      const offered = /one of (.*) for this order/.exec(wrong.err)?.[1]?.split(', ') ?? [];
+      assert.equal(
+        offered.filter(isBuiltIn).join(', '),
+        'payment, inventory, custom#points, custom#label',
+      );
       await untilIs(id, 'cancelled');
-      assert.equal((await read(id)).steps[3]?.compensationState, state);
+      assert.equal((await stepOf(id, 'custom#points'))?.compensationState, state);
       assert.deepEqual((await read(id)).failure, { step: 'custom#label', code: 'no-label' });
     });
   }
@@ -236,7 +243,7 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     for (const name of ['status', 'explain'])
       assert.match((await cli([name, id])).out, /tracking of custom#label: <b>1Z/);
     await until(() => eventsOf(id).length > 0);
-    assert.deepEqual(eventsOf(id)[0]?.data.steps[4]?.details, DETAILS);
+    assert.deepEqual(builtInSteps(eventsOf(id)[0]?.data.steps)[4]?.details, DETAILS);
 
     await stack.send(`/orders/${id}/redact`);
 
@@ -254,8 +261,9 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     assert.equal((await cli(['explain', id])).exitCode, 0);
     assert.equal((await cli(['audit'])).exitCode, 0);
 
+    const at = (await read(id)).steps.findIndex(({ name }) => name === 'custom#points');
     await stack.ordersPool.query(
-      `update orders set steps = jsonb_set(steps, '{3,compensationState}', '"none"') where order_id = $1`,
+      `update orders set steps = jsonb_set(steps, '{${at},compensationState}', '"none"') where order_id = $1`,
       [id],
     );
 
@@ -280,9 +288,9 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
 
     const { id } = await place({}, api, { prefer: 'respond-async' });
 
-    await until(async () => (await read(id)).steps[4]?.lastError !== undefined);
+    await until(async () => (await stepOf(id, 'custom#gift'))?.lastError !== undefined);
     assert.match(
-      (await read(id)).steps[4]!.lastError!,
+      (await stepOf(id, 'custom#gift'))!.lastError!,
       /ORDER_STEPS of this worker has no entry "gift"/,
     );
     const { out } = await cli(['doctor']);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { StepRecord } from '../../../src/saga/common/index.js';
+import { builtInSteps } from '../../support/added-steps.js';
 import { loseWorkflow } from '../../support/background.js';
 import { heal } from '../../support/heal.js';
 import { ended, held } from '../../support/money.js';
@@ -78,7 +78,7 @@ describe('guarantee: no order stays half done', () => {
     const accepted = await stack.post(ORDER, { headers: ASYNC });
     const orderId = String(accepted.json['orderId']);
     const path = `/orders/${orderId}`;
-    const steps = async () => (await stack.get(path)).json['steps'] as readonly StepRecord[];
+    const steps = async () => builtInSteps((await stack.get(path)).json['steps']);
     await until(async () =>
       (await steps()).every(({ compensationState }) => compensationState === 'stuck'),
     );
