@@ -7,7 +7,8 @@ import type { Rig } from './rig.js';
 /** Adds a pause before each step of `placeOrder`, with the required `patched()` call or without. Or adds a bug after the charge. */
 export type Change = 'patched' | 'unpatched' | 'broken';
 
-const STEP = /await saga\.step\("(\w+)"/g;
+/** It matches from the start of the line, because a fork may assign a step's result. */
+const STEP = /^.*await saga\.step\("(\w+)"/gm;
 const CHANGES: Readonly<Record<Change, string>> = {
   patched: "if (patchedAs('pause-before-$1')) await pause(10); $&",
   unpatched: 'await pause(10); $&',
