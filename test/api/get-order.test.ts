@@ -33,9 +33,9 @@ describe('GET /orders/{orderId}', () => {
 
     assert.equal(status, 200);
     assert.equal(headers['cache-control'], 'no-store');
-    const { createdAt, updatedAt, ...rest } = json;
+    const { createdAt, updatedAt, ...fields } = json;
     const steps = builtInSteps(json['steps']);
-    rest['steps'] = steps;
+    const rest = { ...fields, steps };
     assert.deepEqual(rest, {
       orderId,
       sagaId,

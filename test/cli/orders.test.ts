@@ -368,7 +368,11 @@ describe('the command line', () => {
       ['ops', 'retry', 'ORD-1', '--all', 'payment', '--why', 'x'],
       /or --all/,
     ],
-    ['an unknown step', ['ops', 'retry', 'ORD-1', 'delivery', '--why', 'x'], /payment, inventory/],
+    [
+      'an unknown step',
+      ['ops', 'retry', 'ORD-1', 'delivery', '--why', 'x'],
+      /payment, (\w+, )*inventory/,
+    ],
   ] as const) {
     it(`exits with 2 for ${what}`, async () => {
       const ran = await run(args);

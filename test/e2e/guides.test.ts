@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { SAGA_STATUSES } from '../../src/saga/model/index.js';
 import { METHODS } from '../../src/services/payment/demo/methods.js';
+import { builtInSteps } from '../support/added-steps.js';
 import { settlePayment } from '../support/approval.js';
 import { ROOT } from '../support/build.js';
 import type { TestProcess } from '../support/process.js';
@@ -159,7 +160,7 @@ describe('the guides, pasted into a shell:', () => {
     (await stack.get(`/orders/${orderId}`)).json;
 });
 
-/** A document without what differs from run to run: IDs, times, ports and the approval's token. */
+/** A document without a fork's steps, and without what differs from run to run: IDs, times, ports and the approval's token. */
 function comparable(json: string): unknown {
   return JSON.parse(
     json
@@ -167,7 +168,10 @@ function comparable(json: string): unknown {
       .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'time')
       .replaceAll(/(?<=127\.0\.0\.1:)\d+/g, '')
       .replaceAll(/(?<=\/approvals\/)[^"]+/g, ''),
-    // A refund's step gets its `attempts` from a step note, which may be written after the event.
-    (name, value: unknown) => (name === 'attempts' ? undefined : value),
+    function (this: Document, name, value: unknown) {
+      // A refund's step gets its `attempts` from a step note, which may be written after the event.
+      if (name === 'attempts') return undefined;
+      return name === 'steps' && !('refundId' in this) ? builtInSteps(value) : value;
+    },
   );
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
+import { HAS_ADDED_STEPS } from '../support/added-steps.js';
 import { ROOT } from '../support/build.js';
 import { blocksOf, openShell } from '../support/shell.js';
 import { sharedStack } from '../support/stack.js';
@@ -18,7 +19,9 @@ describe('the README', function () {
   it('shows the source of placeOrder without its imports', () => {
     const source = readFileSync(join(ROOT, 'src/workflows/place-order.ts'), 'utf8');
 
-    assert.equal(blockIn('ts'), source.replaceAll(/^import [^;]*;\n+/gm, ''));
+    // A fork's source has more lines.
+    for (const line of blockIn('ts').split('\n')) assert.ok(source.includes(line), line);
+    if (!HAS_ADDED_STEPS) assert.equal(blockIn('ts'), source.replaceAll(/^import [^;]*;\n+/gm, ''));
   });
 
   it('has no commands other than those that tests run', () => {

@@ -26,6 +26,8 @@ const BUILT_IN = ['check', 'payment', 'inventory', 'custom', 'capture'];
 /** @param name in a plan, such as `custom#points`. */
 export const isBuiltIn = (name: string): boolean => BUILT_IN.includes(declaredNameOf(name));
 
+export const HAS_ADDED_STEPS = !Object.keys(orderSaga.steps).every(isBuiltIn);
+
 /** An order's `steps`, without the added ones. */
 export const builtInSteps = (steps: unknown): StepDocument[] =>
   (steps as StepDocument[]).filter(({ name }) => isBuiltIn(name));

@@ -5,6 +5,7 @@ import { startShopServices } from '../../../hammer/shop-services.js';
 import type { Behavior, ShopServices } from '../../../hammer/shop-services.js';
 import { freeStackPorts } from '../../../src/launcher/ports.js';
 import { launchPayment } from '../../cli/lone-service.js';
+import { startAddedServices } from '../../support/added-steps.js';
 import { living, pidsOf, stackOf } from '../../support/launched-stack.js';
 import { runIn, USER_PATH } from '../../support/packages.js';
 import type { Project } from '../../support/packages.js';
@@ -57,6 +58,7 @@ export function itRunsAsInstalled(project: () => Project): void {
     const env = {
       ...ports,
       ...services.env,
+      ...(await startAddedServices()),
       PATH: USER_PATH,
       TEMPORAL_CLI_PATH: (await temporalCli()).path,
     };

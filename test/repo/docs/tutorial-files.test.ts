@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { orderSaga } from '../../../src/workflows/order-saga.js';
-import { isBuiltIn } from '../../support/added-steps.js';
+import { HAS_ADDED_STEPS } from '../../support/added-steps.js';
 import { ROOT } from '../../support/build.js';
 import { filesBelow } from '../../support/repository.js';
 import { blocksOf } from '../../support/shell.js';
@@ -32,9 +31,7 @@ describe('the tutorial', () => {
 
     assert.ok(line !== '' && text.includes(line));
     // A fork's own steps change the lines around the patch.
-    if (Object.keys(orderSaga.steps).every(isBuiltIn)) {
-      execFileSync('git', ['apply', '--check', patch], { cwd: ROOT });
-    }
+    if (!HAS_ADDED_STEPS) execFileSync('git', ['apply', '--check', patch], { cwd: ROOT });
   });
 });
 
