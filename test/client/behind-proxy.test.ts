@@ -38,6 +38,10 @@ const ORDERS = Array.from({ length: 500 }, (_, index) => {
   return { kind, body, idempotencyKey: `order-${index}` } as const;
 });
 
+/** Node 20's `fetch` adds a second length, which the `undici` package rejects if it was loaded first. */
+const withoutLength = (headers: [string, string][]) =>
+  Object.fromEntries(headers.filter(([name]) => name !== 'content-length'));
+
 describe('guarantee: the client, behind a proxy that loses responses and sends its own pages,', function () {
   this.timeout(600_000);
   this.bail(true);
@@ -138,7 +142,7 @@ describe('guarantee: the client, behind a proxy that loses responses and sends i
       `http://127.0.0.1:${stack.env['PORT'] ?? ''}${request.url ?? ''}`,
       {
         method: request.method ?? 'GET',
-        headers: request.headers as Record<string, string>,
+        headers: withoutLength(Object.entries(request.headers as Record<string, string>)),
         body: (await text(request)) || null,
       },
     );
@@ -147,8 +151,7 @@ describe('guarantee: the client, behind a proxy that loses responses and sends i
     else if (fault === '502 after') page(502)(response);
     else if (fault === 'sign-in page') page(200)(response);
     else {
-      const headers = [...upstream.headers].filter(([name]) => name !== 'content-length');
-      response.writeHead(upstream.status, Object.fromEntries(headers));
+      response.writeHead(upstream.status, withoutLength([...upstream.headers]));
       response.end(fault === 'truncate' ? body.slice(0, body.length / 2) : body);
     }
   }
