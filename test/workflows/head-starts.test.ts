@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { StepRecord } from '../../src/saga/common/index.js';
+import { isBuiltIn } from '../support/added-steps.js';
 import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
 import { anInput, anOlderInput, anOrder, LIMITS } from '../support/orders.js';
@@ -66,7 +67,7 @@ describe('the compensations of an order in an outage', () => {
   it('release the stock before the refund begins if only a step is down', async () => {
     const { steps, secondsTo } = await compensate(['points'], ['compensate custom'], 9);
 
-    const [points, inventory, payment] = steps;
+    const [points, inventory, payment] = steps.filter(({ name }) => isBuiltIn(name));
     assert.ok(inventory!.compensationEndedAt! <= payment!.compensationStartedAt!);
     assert.ok(secondsTo(payment!.compensationEndedAt) < secondsTo(points!.compensationEndedAt));
   });
