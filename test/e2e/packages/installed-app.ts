@@ -32,9 +32,7 @@ export function itRunsAsInstalled(project: () => Project): void {
 
   after(async () => {
     await services?.close();
-    if (launcher === undefined || (await living([launcher.pid])).length === 0) return;
-    process.kill(launcher.pid, 'SIGTERM');
-    await launcher.exitCode;
+    await launcher?.stop();
   });
 
   it('has its version, and no tests, sources or compiler', async () => {
