@@ -103,7 +103,9 @@ describe('the test kit, with a third party,', function () {
   const open = async (...given: Parameters<typeof services>) =>
     (kit = await createTestKit({ saga: tourSaga, ...(await services(...given)) }));
 
-  it('finds nothing in a correct saga with parallel, per-item, optional and waiting steps', async () => {
+  it('finds nothing in a correct saga with parallel, per-item, optional and waiting steps', async function () {
+    // The kit runs the saga once or twice for each failure point, one after the other.
+    this.timeout(failurePoints(tourSaga).length * 15_000);
     assert.deepEqual(await (await open()).findAll(), []);
   });
 
