@@ -72,7 +72,9 @@ for (const setting of ['PUBLIC_URL', 'X-Forwarded-Prefix'] as const) {
     }
 
     for (const path of ['/docs', '/docs/static/index.html']) {
-      it(`the reference at ${path} calls the API`, async () => {
+      it(`the reference at ${path} calls the API`, async function () {
+        // Swagger UI blocks its page for seconds, and on a busy machine for longer than Playwright's default.
+        page.setDefaultTimeout(this.timeout());
         await page.goto(proxy.url + PREFIX + path);
         await page.getByText('/healthz').first().click();
         await page.getByRole('button', { name: 'Try it out' }).click();
