@@ -94,7 +94,7 @@ const SMALL_CATALOG_SHARE = 0.7;
 
 /**
  * A longer run of 429s cancels an order, however crowded the service is (src/pacing/streaks.ts). At a counting
- * window with the small catalog, one of a cell's orders has such a run on a few seeds.
+ * window, each call that is served is a matter of luck, so one of a cell's orders has such a run on a few seeds.
  */
 const UNLUCKY_RUN = 30;
 
@@ -113,9 +113,10 @@ export function itHolds(cells: readonly Cell[]): void {
         const canTell = scope !== 'something unseen' || (gapSeconds === 1 && workers === 1);
         if (canTell) assert.ok(result.promptShare >= 0.95, figures);
       } else if (shape !== 'a block') {
-        const isMisleading = shape === 'a counting window' && cart === 'three of six items';
+        const isCounting = shape === 'a counting window';
+        const isMisleading = isCounting && cart === 'three of six items';
         const least = LEAST_RATES[shape][workers - 1]! * (isMisleading ? SMALL_CATALOG_SHARE : 1);
-        const unlucky = isMisleading ? Math.min(result.cancelledUnlucky, 1) : 0;
+        const unlucky = isCounting ? Math.min(result.cancelledUnlucky, 1) : 0;
         assert.equal(result.cancelled, unlucky, figures);
         assert.ok(result.servedRate >= least, figures);
       }
