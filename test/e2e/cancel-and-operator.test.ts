@@ -106,10 +106,13 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
     const orderId = await stuckOrder();
     const command = { step: 'payment', who: 'ada', why: 'the payment service is repaired' };
     assert.deepEqual(await held(stack, orderId), { money: 1_000, reservations: 0 });
-    const line = (await stack.log('worker'))
-      .split('\n')
-      .find((one) => one.includes('an undo needs a person') && one.includes(orderId));
-    const entry = JSON.parse(line ?? '{}') as Record<string, unknown>;
+    const line = async () =>
+      (await stack.log('worker'))
+        .split('\n')
+        .find((one) => one.includes('an undo needs a person') && one.includes(orderId));
+    // The SDK buffers a workflow's log entries, so the status can come first.
+    await until(async () => (await line()) !== undefined);
+    const entry = JSON.parse((await line())!) as Record<string, unknown>;
     assert.deepEqual([entry['step'], entry['amountAtRiskMinor']], ['payment', 1_000]);
     assert.match(String(entry['cause']), /returned 400/);
 
