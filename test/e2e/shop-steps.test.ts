@@ -193,12 +193,9 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     const { id, workflowId } = await place({ label: 'waits' });
     behaviors = { label: 'waits', fraud: 'rejects' };
 
-    await stack.temporal.workflowService.deleteWorkflowExecution({
-      namespace: stack.temporal.options.namespace,
-      workflowExecution: { workflowId },
-    });
+    await stack.loseWorkflow(workflowId);
 
-    await until(() => callsOf(id).filter(({ name }) => name === 'points').length > 1);
+    await until(() => callsOf(id).filter((call) => nameOf(call) === 'points').length > 1);
     behaviors = {};
     await untilIs(id, 'confirmed');
     assert.deepEqual(effectsOf(id), ['fraud done', 'points done', 'label done']);

@@ -276,10 +276,7 @@ describe('an order that waits', () => {
     assert.equal(await secondsOf('custom#points'), 600);
     const { sagaId: workflowId } = await read();
     const { waitingSince } = await stepOf('custom#points');
-    await stack.temporal.workflowService.deleteWorkflowExecution({
-      namespace: stack.temporal.options.namespace,
-      workflowExecution: { workflowId },
-    });
+    await stack.loseWorkflow(workflowId);
     await until(async () => {
       await wake();
       return (await stepOf('custom#points')).waitingSince !== waitingSince;

@@ -7,6 +7,7 @@ import { freePort } from '../../src/platform/http/free-port.js';
 import { isUnknownToTemporal } from '../../src/saga/client/index.js';
 import type { ProcessName } from '../../src/launcher/stack-file.js';
 import { createNamespace } from '../e2e/cluster/namespace.js';
+import { loseWorkflow } from './background.js';
 import { built, ROOT } from './build.js';
 import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.js';
 import { openPool } from './postgres.js';
@@ -41,6 +42,8 @@ export interface RunningStack extends ApiClient {
   readonly upgrade: () => Promise<void>;
   /** Deletes Temporal's data, and restarts the server. */
   readonly loseTemporal: () => Promise<void>;
+  /** Deletes an open workflow while the worker is paused, so that the reconciler never sees it as terminated. */
+  readonly loseWorkflow: (workflowId: string) => Promise<void>;
   /** Starts one more API process beside the stack's, with settings of its own. @returns its base address. */
   readonly startApi: (settings?: Readonly<Record<string, string>>) => Promise<string>;
   /** Starts one more worker beside the stack's, until it prints a text. @returns its output. */
@@ -190,6 +193,8 @@ export async function startStack(
       await until(async () => (await stack.pid('temporal')) !== pid);
       await until(() => isServing(stack.temporal));
     },
+    loseWorkflow: async (workflowId) =>
+      whileSuspended(await stack.pid('worker'), () => loseWorkflow(stack.temporal, workflowId)),
     startApi: async (others = {}) => {
       const port = String(await freePort());
       const joined = { ...base, ...(await stackOf(base.DATA_DIR)).env, ...others, PORT: port };
