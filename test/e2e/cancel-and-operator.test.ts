@@ -3,6 +3,7 @@ import { heal } from '../support/heal.js';
 import { ended, held } from '../support/money.js';
 import { shortTimeoutStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
+import { untilLogged } from '../support/stack-log.js';
 import { until } from '../support/until.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
@@ -106,15 +107,9 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
     const orderId = await stuckOrder();
     const command = { step: 'payment', who: 'ada', why: 'the payment service is repaired' };
     assert.deepEqual(await held(stack, orderId), { money: 1_000, reservations: 0 });
-    const line = async () =>
-      (await stack.log('worker'))
-        .split('\n')
-        .find((one) => one.includes('an undo needs a person') && one.includes(orderId));
-    // The SDK buffers a workflow's log entries, so the status can come first.
-    await until(async () => (await line()) !== undefined);
-    const entry = JSON.parse((await line())!) as Record<string, unknown>;
-    assert.deepEqual([entry['step'], entry['amountAtRiskMinor']], ['payment', 1_000]);
-    assert.match(String(entry['cause']), /returned 400/);
+    const [entry] = await untilLogged(stack, 'worker', ['an undo needs a person', orderId]);
+    assert.deepEqual([entry?.['step'], entry?.['amountAtRiskMinor']], ['payment', 1_000]);
+    assert.match(String(entry?.['cause']), /returned 400/);
 
     await stack.payment.faults([]);
     const response = await stack.send(`/orders/${orderId}/undo/retry`, {

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { clearFaults } from '../support/heal.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { untilLogged } from '../support/stack-log.js';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -69,9 +69,10 @@ describe('guarantee: a failed order is compensated exactly', () => {
     assert.deepEqual(new Set(calls), new Set(expected));
     assert.ok(calls.filter((one) => one === 'refund').length >= 2);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
-    const isSkip = (line: string) =>
-      line.includes(`${orderId}:comp:pay`) && line.includes('refund skipped (already compensated)');
-    await until(async () => (await stack.log('worker')).split('\n').some(isSkip));
+    await untilLogged(stack, 'worker', [
+      `${orderId}:comp:pay`,
+      'refund skipped (already compensated)',
+    ]);
   });
 });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
+import { untilLogged } from '../support/stack-log.js';
 import { until } from '../support/until.js';
 import { metricsAt } from '../support/wire.js';
 
@@ -71,14 +72,8 @@ describe('guarantee: metrics and logs report what happened', () => {
 
   it('logs the outcome of an order in one entry', async () => {
     const orderId = String((await stack.post(SOLD_OUT)).json['orderId']);
-    const lines = async (): Promise<readonly Record<string, unknown>[]> =>
-      (await stack.log('api'))
-        .split('\n')
-        .filter((line) => line.includes('"order ended"') && line.includes(orderId))
-        .map((line) => JSON.parse(line) as Record<string, unknown>);
-    await until(async () => (await lines()).length > 0);
 
-    const [line, ...others] = await lines();
+    const [line, ...others] = await untilLogged(stack, 'api', ['"order ended"', orderId]);
     assert.deepEqual(others, []);
     assert.equal(line?.['outcome'], 'cancelled');
     assert.equal(line['reason'], 'out-of-stock');

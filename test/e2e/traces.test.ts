@@ -10,6 +10,7 @@ import { startStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { traceOf } from '../support/trace.js';
 import type { Trace } from '../support/trace.js';
+import { untilLogged } from '../support/stack-log.js';
 import { until } from '../support/until.js';
 import type { PostOptions } from '../support/wire.js';
 
@@ -205,14 +206,10 @@ for (const { what, splitRoles, api, worker } of [
 
     it('includes the trace ID in the log entry for the end of an order', async () => {
       const { trace, orderId } = await place(ORDER, 201, CONFIRMED_SPANS);
-      const lines = async (): Promise<readonly Record<string, unknown>[]> =>
-        (await stack.log('worker'))
-          .split('\n')
-          .filter((line) => line.includes('"order ended"') && line.includes(orderId))
-          .map((line) => JSON.parse(line) as Record<string, unknown>);
-      await until(async () => (await lines()).length === 1);
 
-      assert.equal((await lines())[0]?.['trace_id'], trace.traceId);
+      const [entry, ...others] = await untilLogged(stack, 'worker', ['"order ended"', orderId]);
+      assert.deepEqual(others, []);
+      assert.equal(entry?.['trace_id'], trace.traceId);
     });
 
     itInOne('replays a traced order with and without tracing', async () => {
