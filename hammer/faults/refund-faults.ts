@@ -1,6 +1,7 @@
 /** Faults for the workflows of refunds and webhook deliveries. */
 import type { WorkflowHandle } from '@temporalio/client';
 import type { ServiceFault } from '../downstream.js';
+import type { RefundKey } from '../refund-clients.js';
 import { readRefunds } from '../refund-operator.js';
 import { tryUntil, until } from '../until.js';
 import type { FaultContext, PlannedFault } from './fault.js';
@@ -15,7 +16,7 @@ const LATE_RESPONSE = { fault: 'delay-after', delayMs: 3_000 } as const;
 interface RunningRefund {
   readonly orderId: string;
   readonly refundId: string;
-  readonly orderAmount: number;
+  readonly key: RefundKey;
 }
 
 type Act = (context: FaultContext, refund: RunningRefund) => Promise<unknown>;
@@ -54,6 +55,14 @@ const untilStuck: Act = ({ product }, { orderId }) => {
   return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`, 200);
 };
 
+/** Refunds the whole order at the provider, which must then reject a refund that the API has admitted. */
+const overtake: Act = async ({ clients, payment }, { orderId, key }) => {
+  await clients.refunds.refundOutside(orderId, key.order.body.amount);
+  await payment.set([]);
+  // The first request got a 202. Overtime goes on until a client has seen the rejection.
+  await clients.refunds.replay(key, TIMEOUT_MS);
+};
+
 /** By lane. */
 export const REFUND_FAULTS = {
   payment: [
@@ -68,12 +77,10 @@ export const REFUND_FAULTS = {
       { operation: 'refund', fault: 'error-before', status: 400 },
       untilStuck,
     ),
-    // The provider must then reject a refund that the API has admitted.
     duringRefund(
       'overtake:refund',
       { operation: 'refund', fault: 'error-before', status: 503 },
-      ({ clients }, { orderId, orderAmount }) =>
-        clients.refunds.refundOutside(orderId, orderAmount),
+      overtake,
     ),
   ],
   inventory: [
@@ -131,11 +138,7 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
       try {
         if (!(await tryUntil(isCalled, TIMEOUT_MS, 200)) || key.refundId === undefined) return;
         await context.markStart();
-        await act(context, {
-          orderId,
-          refundId: key.refundId,
-          orderAmount: order.planned.body.amount,
-        });
+        await act(context, { orderId, refundId: key.refundId, key });
       } finally {
         await control.set([]);
         await control.release();
