@@ -25,7 +25,7 @@ export interface Intent {
   latest_charge: string | null;
   payment_method: string | null;
   cancellation_reason: string | null;
-  last_payment_error: { type: string; code: string; decline_code?: string } | null;
+  last_payment_error: ApiError['fields'] | null;
   next_action: {
     type: string;
     redirect_to_url?: Redirect;
@@ -64,6 +64,9 @@ export class ApiError extends Error {
   }
 }
 
+/** The error of an account that is paused, or not activated yet. It has no code. */
+export const PAUSED = new ApiError(400, 'Your account cannot currently make live charges.');
+
 const MAX_AMOUNT = 99_999_999;
 const TOKEN_TTL_MS = 12 * 3_600_000;
 
@@ -91,7 +94,7 @@ export function createAccount(world: {
   const refunds: Refund[] = [];
   const refundsByIntent = new Map<string, Refund[]>();
   const disputes = createDisputes(world.emit);
-  let fault: string | undefined;
+  let fault: ApiError | undefined;
   let hasBalance = true;
   const seconds = (): number => Math.floor(world.now() / 1000);
 
@@ -150,8 +153,7 @@ export function createAccount(world: {
   }
 
   function requireActive(): void {
-    if (fault === undefined) return;
-    throw new ApiError(400, 'Your account cannot currently do this.', { code: fault });
+    if (fault !== undefined) throw fault;
   }
 
   /** @returns the token's payment method. Stripe documents no error codes for these rejections. */
@@ -234,8 +236,16 @@ export function createAccount(world: {
     disputes: disputes.all,
     disputeOf: disputes.of,
     profile: () => ({ id: 'acct_fake', object: 'account', charges_enabled: fault === undefined }),
-    /** Fails every create, confirm and refund with an error code such as `testmode_charges_only`. Undefined ends that. */
-    setFault: (code: string | undefined): void => void (fault = code),
+    /**
+     * Fails every create, confirm and refund with this error, or with an error code such as `testmode_charges_only`.
+     * Undefined ends that.
+     */
+    setFault(error: ApiError | string | undefined): void {
+      fault =
+        typeof error === 'string'
+          ? new ApiError(400, 'The account may not do this.', { code: error })
+          : error;
+    },
     /** Without a balance, new refunds are pending with `insufficient_funds` until `settleRefund`. */
     setBalance: (isEnough: boolean): void => void (hasBalance = isEnough),
 
@@ -299,7 +309,7 @@ export function createAccount(world: {
       if (!methods.use(method))
         throw new ApiError(400, 'This PaymentMethod was used before, and may not be used again.');
       intent.payment_method = method;
-      if (fault !== undefined) decline(intent, { type: 'invalid_request_error', code: fault });
+      if (fault !== undefined) decline(intent, fault.fields);
       requireActive();
       if (result === 'pays') return approve(intent);
       if (result === 'processing') return move(intent, result, result);

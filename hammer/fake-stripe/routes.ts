@@ -90,8 +90,11 @@ export function routeOf(
   function search(): object {
     const [, name, quoted] = /^metadata\["(\w+)"\]:(".*")$/.exec(params['query'] ?? '') ?? [];
     if (name === undefined) throw new ApiError(400, 'Invalid query.', { param: 'query' });
-    const value = JSON.parse(quoted!) as string;
-    const found = account.intents().filter(({ metadata }) => metadata[name] === value);
+    // Stripe's search ignores case.
+    const value = (JSON.parse(quoted!) as string).toLowerCase();
+    const found = account
+      .intents()
+      .filter(({ metadata }) => metadata[name]?.toLowerCase() === value);
     return { ...page(found), object: 'search_result' };
   }
 

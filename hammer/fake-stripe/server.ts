@@ -36,6 +36,7 @@
  * | a payment that succeeds late     | pm_processing, and later `account.settle(intentId, true)`               |
  * | an expired hold                  | `account.cancel(intentId, 'automatic')`                                 |
  * | a fault of the shop's account    | `account.setFault('testmode_charges_only')`                             |
+ * | a paused account                 | `account.setFault(PAUSED)`                                              |
  * | a restricted key                 | `deny('refund', 'list-disputes', 'list-events')`                        |
  * | lost, repeated or thin webhooks  | `sendWebhooksTo({url, secret, copies, isThin})`                         |
  * | expired idempotency keys         | `expireKeys()`                                                          |
@@ -58,6 +59,8 @@ import { routeOf } from './routes.js';
 import type { Route } from './routes.js';
 
 export interface FakeStripeOptions {
+  /** Whether its keys look like live ones. */
+  readonly isLive?: boolean;
   readonly randomFaults?: RandomFaults;
   /** How long a request holds its idempotency key before it takes effect. */
   readonly latencyMs?: number;
@@ -93,13 +96,14 @@ const NOT_PERMITTED = new ApiError(
   'The provided key does not have the required permissions for this endpoint.',
 );
 const KEY_IN_USE = new ApiError(409, 'The key is in use.', { code: 'idempotency_key_in_use' });
-const KEY_REUSED = new ApiError(400, 'The key was used with other parameters.', {
+export const KEY_REUSED = new ApiError(400, 'The key was used with other parameters.', {
   type: 'idempotency_error',
 });
 
 export async function startFakeStripe(options: FakeStripeOptions = {}) {
   const { latencyMs = 0, listLatencyMs = 0, minimumAmount = 1, refundFailsAfterMs = 200 } = options;
-  const secretKey = newId('sk_test');
+  const newKey = (): string => newId(options.isLive === true ? 'sk_live' : 'sk_test');
+  const secretKey = newKey();
   const secretKeys = [secretKey];
   const faults = createFaults(options.randomFaults);
   const keys = new Map<string, { request: string; at: number; reply?: Reply }>();
@@ -217,7 +221,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     secretKey,
     /** Issues another secret key for the same account. */
     addKey(): string {
-      const added = newId('sk_test');
+      const added = newKey();
       secretKeys.push(added);
       return added;
     },

@@ -27,7 +27,7 @@ export const ADAPTER_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: source('stripe/errors'),
-        find: 'if (isAboutAccount(error))',
+        find: 'if (isAboutAccount(error.raw as RawError))',
         replace: 'if (isAboutAccount({}))',
       },
     ],

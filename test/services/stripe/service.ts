@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { Value } from 'typebox/value';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripeOptions } from '../../../hammer/fake-stripe/server.js';
 import { TotalsPageSchema } from '../../../src/domain/payment-contract.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { createLogger } from '../../../src/platform/logger.js';
@@ -15,6 +16,13 @@ import { createDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
 
 export const TOKEN = 'payment-token';
+
+/** Asks for the totals of every payment. */
+export const TOTALS_PATH = '/provider/payments?from=2000-01-01T00:00:00Z&to=2100-01-01T00:00:00Z';
+
+/** An order's money at the fake Stripe, before and after the default charge. */
+export const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
+export const PAID = { ...NOTHING, charges: 1, charged: 1000 };
 
 export interface Response {
   readonly status: number;
@@ -75,9 +83,7 @@ export async function startStripeService(
     read: async (orderId: string) => (await send(pathOf(orderId))).body,
     /** The first page of the provider's payments, newest first. */
     async totals(): Promise<TotalsPage['payments']> {
-      const { body, summary } = await send(
-        '/provider/payments?from=2000-01-01T00:00:00Z&to=2100-01-01T00:00:00Z',
-      );
+      const { body, summary } = await send(TOTALS_PATH);
       assert.ok(Value.Check(TotalsPageSchema, body), `${summary}: ${JSON.stringify(body)}`);
       return (body as unknown as TotalsPage).payments;
     },
@@ -91,8 +97,11 @@ export async function startStripeService(
 }
 
 /** Starts the service on a database and a fake Stripe of its own. */
-export async function startOnFakeStripe() {
-  const [database, stripe] = await Promise.all([createDatabase('payment'), startFakeStripe()]);
+export async function startOnFakeStripe(options?: FakeStripeOptions) {
+  const [database, stripe] = await Promise.all([
+    createDatabase('payment'),
+    startFakeStripe(options),
+  ]);
   const service = await startStripeService(database.pool, stripe);
   const stop = async (): Promise<void> => {
     await service.app.close();

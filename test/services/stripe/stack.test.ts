@@ -6,6 +6,7 @@ import { ended } from '../../support/money.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
+import { PAUSED } from '../../../hammer/fake-stripe/account.js';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 
@@ -88,6 +89,20 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
       [order.status, (await read(order)).failure],
       [402, { declineCode: 'insufficient_funds' }],
     );
+  });
+
+  it('alerts and waits while the account is paused, and then confirms the order', async () => {
+    stripe.account.setFault(PAUSED);
+    let hasEnded = false;
+    const placing = pay('pm_card_visa').finally(() => (hasEnded = true));
+    const hasAlerted = async () => (await stack.log('payment')).includes('"account-fault"');
+
+    await until(async () => hasEnded || hasAlerted());
+    stripe.account.setFault(undefined);
+
+    const orderId = idOf(await placing);
+    assert.deepEqual([await ended(stack, orderId), stripe.moneyOf(orderId)], ['confirmed', PAID]);
+    await until(hasAlerted);
   });
 
   it('cancels the hold of a sold-out order', async () => {

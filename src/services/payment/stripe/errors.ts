@@ -25,16 +25,17 @@ const ACCOUNT_CODES: ReadonlySet<string> = new Set([
   'tls_version_unsupported',
 ]);
 
-/** Stripe sends "Your account cannot currently make live charges" without a code. */
-export function isAboutAccount({
-  code,
-  message = '',
-}: {
-  readonly code?: string | undefined;
-  readonly message?: string;
-}): boolean {
-  return code === undefined ? message.startsWith('Your account ') : ACCOUNT_CODES.has(code);
-}
+/**
+ * The error of an account that is paused or not activated, which has no code. A match alerts and holds the order, so
+ * the pattern is narrow: a customer's currency or card can cause other messages about the account.
+ */
+const CANNOT_CHARGE = /^(?:Your|This) account cannot/;
+
+/** An error as Stripe has sent it. The SDK's error is not one, because its message begins with the request's ID. */
+type RawError = Pick<Stripe.StripeRawError, 'code' | 'message'>;
+
+export const isAboutAccount = ({ code, message = '' }: RawError): boolean =>
+  code === undefined ? CANNOT_CHARGE.test(message) : ACCOUNT_CODES.has(code);
 
 export const isBusy = ({ code }: Stripe.errors.StripeError): boolean =>
   code === 'rate_limit' || code === 'lock_timeout' || code === 'idempotency_key_in_use';
@@ -48,7 +49,8 @@ export function translate(error: unknown, log: Log, isCreate = false): Error {
   const text = error.message.replaceAll(SECRETS, '[redacted]');
   const isReplay = error.headers?.['idempotent-replayed'] === 'true';
   if (status === 401 || status === 403) {
-    const cause = status === 401 ? 'It is wrong, expired or revoked.' : text;
+    const cause =
+      status === 401 ? 'It is wrong, expired or revoked, or does not allow this IP address.' : text;
     const message = `Stripe rejected STRIPE_SECRET_KEY (${status}). ${cause}`;
     log.error(message);
     return new AccountFault(message, { isReplay, isAboutKey: true });
@@ -62,7 +64,7 @@ export function translate(error: unknown, log: Log, isCreate = false): Error {
   // payment after a restore.
   if (status >= 500 && isCreate && !isReplay) return new Error(message);
   if (status >= 500 || rawType === 'idempotency_error') return new KeySpent(message);
-  if (isAboutAccount(error))
+  if (isAboutAccount(error.raw as RawError))
     return new AccountFault(code === undefined ? message : `${message} (${code})`, { isReplay });
   const isMissing = status === 404 && (isCreate || param === 'confirmation_token');
   const isDefinite = status === 400 || status === 402 || isMissing;

@@ -1,10 +1,19 @@
 import assert from 'node:assert/strict';
+import { PAUSED } from '../../../hammer/fake-stripe/account.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { findDeployment } from '../../../src/cli/deployment.js';
 import { paymentChecks } from '../../../src/cli/doctor/payment-checks.js';
 import { USES } from '../../../src/cli/used-settings.js';
 import { newOrder, startOnFakeStripe, TOKEN } from './service.js';
 import type { StripeService } from './service.js';
+
+async function findingsAt(url: string): Promise<string> {
+  const env = { PAYMENT_URL: url, ORDER_SAGA_URL: url, PAYMENT_TOKEN: TOKEN };
+  return (await paymentChecks(await findDeployment(env, USES.doctor)))
+    .filter(({ name }) => name.startsWith('provider '))
+    .map(({ state, name, detail }) => `${state} ${name}: ${detail}`)
+    .join('\n');
+}
 
 describe('doctor, after Stripe has rejected a payment', () => {
   let stripe: FakeStripe;
@@ -20,13 +29,7 @@ describe('doctor, after Stripe has rejected a payment', () => {
   });
   afterEach(() => stop());
 
-  async function findings(): Promise<string> {
-    const env = { PAYMENT_URL: url, ORDER_SAGA_URL: url, PAYMENT_TOKEN: TOKEN };
-    return (await paymentChecks(await findDeployment(env, USES.doctor)))
-      .filter(({ name }) => name.startsWith('provider '))
-      .map(({ state, name, detail }) => `${state} ${name}: ${detail}`)
-      .join('\n');
-  }
+  const findings = () => findingsAt(url);
 
   it('names a mismatch with the Payment Element until a payment succeeds, without an alert', async () => {
     const paymentMethod = stripe.account.createToken('pm_card_visa');
@@ -48,9 +51,40 @@ describe('doctor, after Stripe has rejected a payment', () => {
     });
   }
 
+  it('names a paused account until a payment succeeds', async () => {
+    stripe.account.setFault(PAUSED);
+    await service.charge(order);
+    stripe.account.setFault(undefined);
+
+    assert.match(await findings(), /^fail provider account: .*cannot currently make live charges/);
+    await service.charge(order);
+    assert.equal(await findings(), '');
+  });
+
   it('says nothing of a declined card', async () => {
     await service.charge(order, { paymentMethod: 'pm_declined' });
 
     assert.equal(await findings(), '');
   });
+});
+
+describe('doctor, before any payment,', () => {
+  for (const [isLive, expected] of [
+    [true, 'fail provider account: Stripe has not enabled live charges for it.'],
+    [false, ''],
+  ] as const) {
+    it(`${isLive ? 'reports a live account' : 'accepts a sandbox'} whose charges are not enabled`, async () => {
+      const { stripe, service, stop } = await startOnFakeStripe({ isLive });
+      try {
+        const url = await service.app.listen({ host: '127.0.0.1', port: 0 });
+        stripe.account.setFault(PAUSED);
+
+        assert.equal(await findingsAt(url), expected);
+        stripe.account.setFault(undefined);
+        assert.equal(await findingsAt(url), '');
+      } finally {
+        await stop();
+      }
+    });
+  }
 });
