@@ -5,7 +5,7 @@ import type { FakeStripe, FakeStripeOptions } from '../../../hammer/fake-stripe/
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
-import { alertCount, backUp, newOrder, startStripeService } from './service.js';
+import { alertCount, backUp, definite, newOrder, startStripeService } from './service.js';
 import type { StripeService } from './service.js';
 
 const DAY_MS = 86_400_000;
@@ -113,6 +113,20 @@ describe("the payment service and the shop's Stripe account", () => {
     assert.deepEqual([await findings(service), stripe.account.refunds()], [[], []]);
   });
 
+  for (const [status, isOk] of [
+    [400, true],
+    [500, false],
+  ] as const) {
+    it(`${isOk ? 'passes' : 'fails'} the check of a permission that gets a ${status}`, async () => {
+      const service = await start();
+      stripe.reject('refund', new ApiError(status, 'No.'));
+
+      const { body } = await service.send('/provider');
+
+      assert.deepEqual([body['ok'], body['findings']], [isOk, undefined]);
+    });
+  }
+
   it('declines a bank debit before it starts, with and without a return URL', async () => {
     const service = await start();
 
@@ -168,6 +182,30 @@ describe("the payment service and the shop's Stripe account", () => {
       assert.equal(stripe.intentsOf(order).length, 1);
     });
 
+    it('does not take a search result whose key differs in case', async () => {
+      await loseCharge(await start());
+      const service = await stalled();
+      const other = order.toLowerCase();
+
+      assert.equal((await service.charge(other)).status, 201);
+
+      assert.deepEqual([stripe.moneyOf(other).charges, await service.ledger(order)], [1, []]);
+    });
+
+    it('waits if it cannot search, and a restore has emptied the database under it', async () => {
+      const restore = await backUp(database.pool);
+      stripe = await startFakeStripe();
+      const service = await replica({ STEP_TIMEOUT_MS: '60000' });
+      await service.charge(order);
+      stripe.deny('search');
+      stripe.hold('list');
+      await restore();
+      stripe.expireKeys();
+
+      assert.equal((await service.charge(order)).status, 503);
+      assert.equal(stripe.intentsOf(order).length, 1);
+    });
+
     it('waits after a restore if it cannot search', async () => {
       await loseCharge(await start());
       stripe.deny('search');
@@ -175,6 +213,44 @@ describe("the payment service and the shop's Stripe account", () => {
       assert.equal((await (await stalled()).charge(order)).status, 503);
       assert.equal(stripe.intentsOf(order).length, 1);
     });
+  });
+
+  it('lists again from the older checkpoint if a restore overtakes a listing', async () => {
+    const service = await start();
+    const chargeAndList = (id: string) =>
+      service.charge(id).then(() => service.compensate(newOrder()));
+    await chargeAndList(newOrder());
+    const restore = await backUp(database.pool);
+    await service.charge(order);
+    stripe.advanceClock(3_600_000);
+    await chargeAndList(newOrder());
+    const listing = stripe.hold('list');
+    const compensation = service.compensate(newOrder());
+    await listing.arrived;
+    await restore();
+    listing.release();
+
+    assert.equal((await compensation).status, 503);
+    assert.equal((await service.compensate(order)).summary, '200 refunded');
+  });
+
+  it('voids nothing if the second page of a listing keeps failing', async () => {
+    const service = await start();
+    await service.charge(order);
+    await service.app.close();
+    await database.pool.query('truncate provider_payments, provider_checkpoint cascade');
+    stripe.addForeignPayments(100);
+    const firstPage = stripe.hold('list');
+    const restarted = await replica();
+    await firstPage.arrived;
+    stripe.fail('list', 'key-in-use', 100);
+    firstPage.release();
+
+    await until(() => restarted.log().includes("Could not list the provider's payments"));
+
+    assert.equal((await restarted.compensate(order)).status, 503);
+    stripe.heal();
+    assert.equal((await definite(() => restarted.compensate(order))).summary, '200 refunded');
   });
 
   it('charges once after a 503 that Stripe has not stored, a restore, and a list that lags', async () => {

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
+import { mock } from 'node:test';
 import { startServer } from '../../support/local-server.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
@@ -8,6 +10,8 @@ import {
   backUp,
   definite,
   newOrder,
+  NOTHING,
+  PAID,
   startOnFakeStripe,
   startStripeService,
   TOKEN,
@@ -15,8 +19,6 @@ import {
 import type { StripeService } from './service.js';
 
 const NEEDS_ACTION = { paymentMethod: 'pm_card_authenticationRequired' };
-const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
-const PAID = { ...NOTHING, charges: 1, charged: 1000 };
 const REFUNDED = { ...PAID, refunded: 1000 };
 
 describe('the payment service in Stripe mode', () => {
@@ -152,6 +154,22 @@ describe('the payment service in Stripe mode', () => {
       assert.deepEqual(stripe.moneyOf(order), PAID);
     });
 
+    it('is not found if nothing has sent it', async () => {
+      assert.equal((await service.read(order))['status'], 404);
+      assert.deepEqual(await service.ledger(order), []);
+    });
+
+    it('is read without a payment ID if Stripe has rejected its create', async () => {
+      await service.charge(order, { paymentMethod: 'pm_nobody' });
+
+      const charge = await service.read(order);
+
+      assert.deepEqual(
+        [charge['state'], charge['declineCode'], 'paymentId' in charge],
+        ['declined', 'unknown_payment_method', false],
+      );
+    });
+
     it('takes a key of 255 characters', async () => {
       const body = { orderId: order, amount: 1000, currency: 'EUR', paymentMethod: 'pm_ok' };
 
@@ -195,6 +213,18 @@ describe('the payment service in Stripe mode', () => {
       assert.deepEqual(stripe.moneyOf(order), NOTHING);
     });
 
+    it('is declined without a code if an update has cleared its error', async () => {
+      await service.charge(order, NEEDS_ACTION);
+      stripe.account.settle(paymentId(), false);
+      Object.assign(stripe.intentOf(order), { last_payment_error: null, latest_charge: 'ch_1' });
+
+      const charge = await service.read(order);
+
+      assert.deepEqual([charge['state'], 'declineCode' in charge], ['declined', false]);
+      assert.equal((await service.charge(order, NEEDS_ACTION)).status, 402);
+      assert.deepEqual(stripe.moneyOf(order), NOTHING);
+    });
+
     it('is refunded if the approval overtakes the cancel', async () => {
       await service.charge(order, NEEDS_ACTION);
       const cancel = stripe.hold('cancel');
@@ -226,6 +256,26 @@ describe('the payment service in Stripe mode', () => {
       assert.deepEqual(await service.ledger(order), ['authorize 1000', 'charge 1000']);
       assert.deepEqual(await service.ledger(soldOut), ['authorize 1000', 'void 0']);
       assert.deepEqual([stripe.moneyOf(order), stripe.moneyOf(soldOut)], [PAID, NOTHING]);
+    });
+
+    it('is neither captured nor refunded for another order', async () => {
+      await service.authorize(order);
+      const [path, orderId] = [`/charges/${order}:pay`, newOrder()];
+
+      const responses = [
+        await service.send(`${path}/capture`, `${orderId}:cap`, { orderId }),
+        await service.send(`${path}/refunds`, `${orderId}:refund`, { orderId, amount: 300 }),
+      ];
+
+      for (const { summary } of responses) assert.equal(summary, '422 order-mismatch');
+      assert.deepEqual(stripe.moneyOf(order), { ...NOTHING, held: 1000 });
+    });
+
+    it('cannot be refunded', async () => {
+      await service.authorize(order);
+
+      assert.equal((await service.refund(order, 300)).body['failureCode'], 'nothing_charged');
+      assert.deepEqual(requests('refund'), []);
     });
 
     it('cannot be captured after it expired', async () => {
@@ -302,6 +352,54 @@ describe('the payment service in Stripe mode', () => {
       stripe.account.dispute(paymentId(), 'won');
       assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
       assert.deepEqual(stripe.moneyOf(order), REFUNDED);
+    });
+
+    it('sends nothing if partial refunds have returned the whole charge', async () => {
+      await service.charge(order);
+      await service.refund(order, 400);
+      await service.refund(order, 600, 'second');
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 already-refunded');
+      assert.deepEqual([requests('refund').length, stripe.moneyOf(order)], [2, REFUNDED]);
+    });
+
+    it('needs an operator if the outside refund that had ended it fails', async () => {
+      await service.charge(order);
+      const { id } = refundOutside(400);
+      refundOutside(600);
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      stripe.account.settleRefund(id, 'failed');
+
+      const { summary, body } = await service.compensate(order);
+
+      assert.equal(summary, '422 refund-needs-operator');
+      assert.match(String(body['detail']), /^400 of 1000 .*\(expired_or_canceled_card\)/);
+      assert.deepEqual(requests('refund'), []);
+    });
+
+    it('waits for an outside refund that is pending without a reason', async () => {
+      await service.charge(order);
+      refundOutside(1000).status = 'pending';
+
+      const { status, body } = await service.compensate(order);
+
+      assert.deepEqual([status, 'pendingReason' in body], [503, false]);
+      assert.match(String(body['detail']), /^A refund is pending at the provider\. /);
+      settleRefund('succeeded');
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      assert.deepEqual(requests('refund'), []);
+    });
+
+    it('counts the refunds on a second page', async () => {
+      await service.charge(order);
+      for (let count = 0; count < 101; count += 1) refundOutside(1);
+
+      assert.equal(await summaryOf(service.compensate(order)), '200 refunded');
+      assert.deepEqual(
+        requests('refund').map(({ params }) => params['amount']),
+        ['899'],
+      );
+      assert.equal((await service.ledger(order)).length, 103);
     });
 
     it('rejects the key of another order', async () => {
@@ -400,6 +498,32 @@ describe('the payment service in Stripe mode', () => {
       stripe.expireKeys();
     }
 
+    it('reads a lost charge instead of reporting it unknown', async () => {
+      await losing(() => service.charge(order));
+
+      const { state, amountCharged } = await service.read(order);
+
+      assert.deepEqual([state, amountCharged], ['charged', 1000]);
+      assert.equal((await service.read(newOrder()))['status'], 404);
+    });
+
+    it('does not report a lost charge unknown while it cannot list', async () => {
+      await losing(() => service.charge(order));
+      stripe.fail('list', 'key-in-use', 100);
+
+      assert.equal((await service.read(order))['status'], 503);
+      stripe.heal();
+      assert.equal((await service.read(order))['state'], 'charged');
+    });
+
+    it('puts a lost charge back into the ledger without a call for it', async () => {
+      await losing(() => service.charge(order));
+
+      await until(async () => (await service.ledger(order)).length > 0);
+
+      assert.deepEqual(await service.ledger(order), ['charge 1000']);
+    });
+
     it('refunds a lost charge instead of reporting it voided', async () => {
       await losing(() => service.charge(order));
 
@@ -471,17 +595,40 @@ describe('the payment service in Stripe mode', () => {
       assert.equal(await summaryOf(compensation), '200 refunded');
     });
 
-    it('alerts once on money that appears on a voided charge', async () => {
+    /** @returns how many alerts two listings of Stripe's payments raise. */
+    async function unexpectedPayments(): Promise<number> {
       const before = await alertCount('unexpected-payment');
-      await service.compensate(order);
-      const metadata = { 'metadata[order_id]': order, 'metadata[charge_key]': `${order}:pay` };
-      const { id } = stripe.account.create({ amount: '1000', currency: 'eur', ...metadata });
-      stripe.account.confirm(id, { payment_method: 'pm_ok' });
+      await service.compensate(newOrder());
+      await service.compensate(newOrder());
+      return (await alertCount('unexpected-payment')) - before;
+    }
 
-      await service.compensate(newOrder());
-      await service.compensate(newOrder());
-      assert.equal(await alertCount('unexpected-payment'), before + 1);
-    });
+    for (const [what, fields] of [
+      ['money', { payment_method: 'pm_ok' }],
+      ['a hold', { payment_method: 'pm_ok', capture_method: 'manual' }],
+      ['a pending payment', { payment_method: 'pm_processing' }],
+    ] as const) {
+      it(`alerts once on ${what} that appears on a voided charge`, async () => {
+        await service.compensate(order);
+        const metadata = { 'metadata[order_id]': order, 'metadata[charge_key]': `${order}:pay` };
+        const payment = { amount: '1000', currency: 'eur', ...fields, ...metadata };
+        stripe.account.confirm(stripe.account.create(payment).id, {});
+
+        assert.equal(await unexpectedPayments(), 1);
+      });
+    }
+
+    for (const [state, end] of [
+      ['voided', () => service.authorize(order).then(() => service.compensate(order))],
+      ['declined', () => service.charge(order, { paymentMethod: 'pm_declined' })],
+    ] as const) {
+      it(`alerts once if the provider shows a ${state} payment as paid`, async () => {
+        await end();
+        Object.assign(stripe.intentOf(order), { status: 'succeeded', amount_received: 1000 });
+
+        assert.equal(await unexpectedPayments(), 1);
+      });
+    }
   });
 
   describe('its connection to Stripe', () => {
@@ -502,6 +649,7 @@ describe('the payment service in Stripe mode', () => {
 
       assert.deepEqual([charge.status, (await wrong.send('/readyz')).status], [503, 200]);
       assert.match(String(provider.body['problem']), /^Stripe rejected STRIPE_SECRET_KEY/);
+      assert.match(String(provider.body['problem']), /revoked, or does not allow this IP address/);
       assert.match(wrong.log(), /"level":50.*Stripe rejected STRIPE_SECRET_KEY/);
       assert.doesNotMatch(wrong.log(), /sk_test_wrong/);
       await wrong.app.close();
@@ -514,6 +662,45 @@ describe('the payment service in Stripe mode', () => {
       assert.equal((await behind.compensate(order)).status, 503);
       await behind.app.close();
       gateway.close();
+    });
+
+    for (const [url, expected] of [
+      ['', 'api.stripe.com:443'],
+      ['https://stand-in.example', 'stand-in.example:443'],
+      ['http://stand-in.example', 'http://stand-in.example/v1/payment_intents'],
+    ] as const) {
+      it(`asks its proxy for ${expected} with STRIPE_API_URL=${url}`, async () => {
+        const targets = new Set<string | undefined>();
+        const proxy = await startServer((request, response) => {
+          targets.add(request.url?.split('?')[0]);
+          response.writeHead(502).end();
+        });
+        proxy.server.on('connect', (request, socket) => {
+          targets.add(request.url);
+          socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
+        });
+        const env = { OUTBOUND_PROXY: 'on', HTTP_PROXY: proxy.url, HTTPS_PROXY: proxy.url };
+        const proxied = await startStripeService(database.pool, { ...stripe, url }, env);
+        // A call that misses the proxy must not leave this machine.
+        const { lookup } = dns;
+        const lookups = mock.method(dns, 'lookup', (host: string, ...rest: [never, never]) => {
+          assert.ok(!expected.includes(host), `${host} was resolved.`);
+          lookup(host, ...rest);
+        });
+
+        const { body } = await proxied.send('/provider').finally(() => lookups.mock.restore());
+
+        await proxied.app.close();
+        proxy.close();
+        assert.deepEqual([body['ok'], [...targets]], [false, [expected]]);
+      });
+    }
+
+    it('does not start with a path in STRIPE_API_URL, which the SDK would ignore', async () => {
+      await assert.rejects(
+        startStripeService(database.pool, { ...stripe, url: `${stripe.url}/stripe` }),
+        /STRIPE_API_URL must have only a protocol, a host and a port/,
+      );
     });
 
     it('goes through the proxy with OUTBOUND_PROXY=on', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { ApiError } from '../../../hammer/fake-stripe/account.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { readChanges } from '../../../src/services/payment/adapter/change-rows.js';
 import type {
@@ -9,7 +10,7 @@ import type {
 } from '../../../src/services/payment/payments.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
-import { backUp, newOrder, startOnFakeStripe } from './service.js';
+import { alertCount, backUp, newOrder, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('the capability "changes" in Stripe mode', () => {
@@ -99,6 +100,37 @@ describe('the capability "changes" in Stripe mode', () => {
       assert.equal((await money()).providerRefunds[0]!.pendingReason, null);
     });
 
+    it('follows the reason of a pending refund, and keeps the last one that Stripe gave', async () => {
+      await service.charge(order, { paymentMethod: 'pm_card_pendingRefund' });
+      const refund = refundOutside(200);
+
+      for (const [change, reason] of [
+        [{}, 'processing'],
+        [{ pending_reason: 'insufficient_funds' }, 'insufficient_funds'],
+        [{ pending_reason: null }, 'insufficient_funds'],
+        [{ status: 'requires_action' }, 'requires_action'],
+      ] as const) {
+        Object.assign(refund, change);
+        const { status, pendingReason } = (await money()).providerRefunds[0]!;
+        assert.deepEqual([status, pendingReason], ['pending', reason]);
+      }
+    });
+
+    it('ignores an outdated status of a refund', async () => {
+      await service.charge(order);
+      const refund = refundOutside(200);
+
+      for (const [status, outdated] of [
+        ['succeeded', 'pending'],
+        ['failed', 'succeeded'],
+      ] as const) {
+        refund.status = status;
+        await money();
+        refund.status = outdated;
+        assert.deepEqual(await refunds(), [`provider 200 ${status}`]);
+      }
+    });
+
     it('shows its dispute in our units, and keeps it if the key loses the permission', async () => {
       await service.charge(order, { currency: 'ISK' });
       const { id } = stripe.account.dispute(paymentId(), 'needs_response', { amount: 40_000 });
@@ -168,6 +200,79 @@ describe('the capability "changes" in Stripe mode', () => {
       assert.equal(stripe.moneyOf(order).refunded, 1000);
     });
 
+    it('does not fit if that refund in the Dashboard has failed, because the first may still be paid', async () => {
+      await service.charge(order);
+      stripe.fail('refund', 'error-before');
+      await service.refund(order, 400);
+      refundOutside(400);
+      failRefund();
+
+      const { body } = await service.refund(order, 601, 'large');
+
+      assert.equal(body['failureCode'], 'amount_too_large');
+      assert.equal((await service.refund(order, 600, 'rest')).status, 201);
+    });
+
+    /** Makes a refund at Stripe under a key of ours, as a call does that takes effect late. */
+    const refundLate = (amount: number, owner = order) =>
+      stripe.account.refund({
+        payment_intent: paymentId(),
+        amount: String(amount),
+        'metadata[refund_key]': `${owner}:first:refund`,
+      });
+
+    async function rejectRefund(amount: number): Promise<void> {
+      await service.charge(order);
+      const end = stripe.reject('refund', new ApiError(400, 'It cannot be refunded.'));
+      assert.equal((await service.refund(order, amount).finally(end)).summary, '422 refund-failed');
+    }
+    const alerts = () => Promise.all(['unexpected-refund', 'refund-failed'].map(alertCount));
+
+    it('alerts once, and is in the ledger, if it had failed and is paid after all', async () => {
+      await rejectRefund(300);
+      const [unexpected = 0, failed] = await alerts();
+      refundLate(300);
+
+      assert.deepEqual([await changed(), await refunds()], [[order], ['api 300 succeeded']]);
+
+      assert.equal((await service.refund(order, 300)).summary, '201 succeeded');
+      assert.equal((await service.compensate(order)).summary, '200 refunded');
+      assert.deepEqual(await service.ledger(order), ['charge 1000', 'refund 300', 'refund 700']);
+      assert.deepEqual(await alerts(), [unexpected + 1, failed]);
+    });
+
+    it('does not alert if it had failed and Stripe lists it as failed', async () => {
+      await rejectRefund(300);
+      const before = await alerts();
+      refundLate(300);
+      failRefund();
+
+      assert.deepEqual([await refunds(), await alerts()], [['api 300 failed'], before]);
+    });
+
+    it('counts a second refund under its key as one made at the provider', async () => {
+      await service.charge(order);
+      await service.refund(order, 300);
+      refundLate(300);
+
+      assert.deepEqual(await refunds(), ['api 300 succeeded', 'provider 300 succeeded']);
+    });
+
+    it("is not ended by another payment's refund that has a copy of its key", async () => {
+      const first = order;
+      await service.charge(first);
+      stripe.fail('refund', 'key-in-use');
+      assert.equal((await service.refund(first, 300)).status, 503);
+      order = newOrder();
+      await service.charge(order);
+      refundLate(300, first);
+
+      assert.deepEqual(await refunds(), ['provider 300 succeeded']);
+
+      assert.equal((await service.refund(first, 300)).summary, '201 succeeded');
+      assert.equal(stripe.moneyOf(first).refunded, 300);
+    });
+
     it('warns against paying by other means if a dispute has failed it', async () => {
       await service.charge(order, { paymentMethod: 'pm_card_pendingRefund' });
       await service.refund(order, 300);
@@ -202,6 +307,19 @@ describe('the capability "changes" in Stripe mode', () => {
         change();
         assert.deepEqual([await changed(), await changed()], [[order], []]);
       }
+    });
+
+    it("passes over the refund of another program's charge, which has no PaymentIntent", async () => {
+      stripe.addForeignPayments(1);
+      const foreign = stripe.account.refund({
+        payment_intent: stripe.account.intents().at(-1)!.id,
+      });
+      Object.assign(foreign, { payment_intent: null });
+      await service.charge(order);
+      refundOutside(200);
+
+      assert.deepEqual(await changed(), [order]);
+      assert.equal((await service.send(`/provider/objects/${foreign.id}`)).status, 404);
     });
 
     const PENDING = { paymentMethod: 'pm_card_authenticationRequired' };

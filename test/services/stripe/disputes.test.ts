@@ -79,6 +79,22 @@ describe('the disputes of a payment of 1000', () => {
     });
   }
 
+  it('count a resolution as lost if its refund was cancelled', async () => {
+    resolve(1000);
+    Object.assign(refundOutside(1000), { status: 'canceled' });
+
+    assert.equal(await reported(), 'lost 1000, refunded 0');
+  });
+
+  for (const denied of ['retrieve', 'list-refunds'] as const) {
+    it(`keep Stripe's status for a resolution if the key may not ${denied}`, async () => {
+      resolve(1000);
+      stripe.deny(denied);
+
+      assert.equal((await service.totals())[0]?.dispute?.status, 'prevented');
+    });
+  }
+
   it('match a refund with only one resolution', async () => {
     resolve(300);
     resolve(300);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import { missing } from '../../../hammer/fake-stripe/account.js';
+import { ApiError, missing } from '../../../hammer/fake-stripe/account.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
-import { newOrder, startStripeService } from './service.js';
+import { alertCount, newOrder, startStripeService } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('a payment that differs from its record', () => {
@@ -73,6 +73,52 @@ describe('a payment that differs from its record', () => {
       [600, 100],
     ]);
     await until(async () => JSON.stringify((await service.send('/changes')).body).includes(other));
+  });
+
+  for (const [change, found] of [
+    [{ amount: 1200 }, '1200 EUR'],
+    [{ currency: 'usd' }, '1000 USD'],
+  ] as const) {
+    it(`shows nothing as charged if its hold has become one of ${found}`, async () => {
+      await service.authorize(order);
+      Object.assign(stripe.intentOf(order), change);
+
+      assert.match(await failedRead(), new RegExp(`^503 payment_unreadable .* of ${found}`));
+      assert.equal((await service.read(order))['amountCharged'], undefined);
+    });
+  }
+
+  it('is named if Stripe rejects its read as invalid', async () => {
+    await service.charge(order);
+    stripe.reject('list-refunds', new ApiError(400, 'This object is not supported.'));
+
+    assert.match(await failedRead(), /^503 payment_unreadable .*This object is not supported/);
+  });
+
+  it('counts as nothing in the totals if it was declined', async () => {
+    await service.charge(order, { paymentMethod: 'pm_declined' });
+
+    assert.deepEqual(await totals(), [[0, 0]]);
+  });
+
+  it("is not adopted if it is another program's, which uses one of our metadata keys", async () => {
+    const fields = { amount: '1000', currency: 'eur', payment_method: 'pm_ok' };
+    const { id } = stripe.account.create({ ...fields, 'metadata[charge_key]': `${order}:pay` });
+    stripe.account.confirm(id, {});
+
+    assert.equal((await service.compensate(order)).summary, '200 voided');
+
+    assert.deepEqual([await totals(), (await service.totals())[0]?.orderId], [[[1000, 0]], null]);
+  });
+
+  it('alerts, and does not hide the other payments, if it is listed without a currency', async () => {
+    await service.charge(order);
+    Object.assign(stripe.intentOf(order), { currency: null });
+    const before = await alertCount('unreadable-payment');
+
+    assert.equal((await service.compensate(newOrder())).summary, '200 voided');
+
+    assert.equal(await alertCount('unreadable-payment'), before + 1);
   });
 
   it('does not fail the totals with a refund that cannot be read', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ApiError } from '../../../hammer/fake-stripe/account.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { until } from '../../support/until.js';
-import { newOrder, startOnFakeStripe, TOKEN } from './service.js';
+import { newOrder, startOnFakeStripe, TOKEN, TOTALS_PATH } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('the payment service at Stripe’s rate limit', () => {
@@ -79,6 +79,33 @@ describe('the payment service at Stripe’s rate limit', () => {
 
     assert.equal((await service.compensate(order)).summary, '200 refunded');
     assert.equal(stripe.moneyOf(order).refunded, 1000);
+  });
+
+  it('returns 429 for a refund that stays limited, and makes it once afterwards', async () => {
+    await service.charge(order);
+    stripe.fail('refund', 'rate-limit', 100);
+
+    assert.equal((await service.refund(order, 300)).summary, '429 provider-limited');
+    assert.equal(operations().at(-1), 'refund');
+
+    stripe.heal();
+    assert.equal((await service.refund(order, 300)).summary, '201 succeeded');
+    assert.deepEqual(await service.ledger(order), ['charge 1000', 'refund 300']);
+  });
+
+  it('returns 429 for a read that stays limited', async () => {
+    await service.charge(order);
+    stripe.fail('list-refunds', 'rate-limit', 100);
+
+    assert.equal((await service.send(`/charges/${order}:pay`)).summary, '429 provider-limited');
+  });
+
+  it('returns 429 instead of totals that lack a page', async () => {
+    stripe.fail('list', 'rate-limit', 100);
+
+    const { summary } = await service.send(TOTALS_PATH);
+
+    assert.equal(summary, '429 provider-limited');
   });
 
   it('does not take a lock timeout for a limit', async () => {

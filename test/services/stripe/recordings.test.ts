@@ -3,11 +3,16 @@ import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
-import { alertCount, backUp, definite, newOrder, startStripeService } from './service.js';
+import {
+  alertCount,
+  backUp,
+  definite,
+  newOrder,
+  NOTHING,
+  PAID,
+  startStripeService,
+} from './service.js';
 import type { StripeService } from './service.js';
-
-const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
-const PAID = { ...NOTHING, charges: 1, charged: 1000 };
 
 describe('the payment service, with states from recorded Stripe traffic,', () => {
   let database: TestDatabase;
@@ -66,6 +71,18 @@ describe('the payment service, with states from recorded Stripe traffic,', () =>
       Object.assign(intent, { next_action: { type, [type]: { hosted_instructions_url: url } } });
       assert.deepEqual((await service.read(order))['nextAction'], expected);
     }
+  });
+
+  it('offers only a redirect if Stripe returns no client secret', async () => {
+    await service.charge(order, { paymentMethod: 'pm_alipay', returnUrl: 'https://shop.example/' });
+    const intent = stripe.intentOf(order);
+    Object.assign(intent, { client_secret: null });
+
+    const url = `${stripe.url}/authenticate/${intent.id}`;
+    assert.deepEqual((await service.read(order))['nextAction'], { type: 'redirect', url });
+    intent.next_action = { type: 'use_stripe_sdk' };
+    const { state, nextAction } = await service.read(order);
+    assert.deepEqual([state, nextAction], ['pending', undefined]);
   });
 
   it('declines a single-use method whose confirm has met an account fault, and takes nothing', async () => {

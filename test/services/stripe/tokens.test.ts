@@ -2,11 +2,8 @@ import assert from 'node:assert/strict';
 import { FAULTS } from '../../../hammer/fake-stripe/faults.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { TestDatabase } from '../../support/postgres.js';
-import { backUp, definite, newOrder, startOnFakeStripe } from './service.js';
+import { backUp, definite, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';
-
-const NOTHING = { charges: 0, charged: 0, refunded: 0, held: 0, open: 0 };
-const PAID = { ...NOTHING, charges: 1, charged: 1000 };
 
 describe('a charge with a ConfirmationToken', () => {
   let database: TestDatabase;
