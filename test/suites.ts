@@ -160,6 +160,7 @@ const SUITES = {
       'services/faults',
       'services/server',
       'services/service-app',
+      'webhooks/public-receiver',
     ],
     [NEEDS_QUIET],
   ],

@@ -9,6 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../hammer/cleanup.js';
 import { built, ROOT } from '../support/build.js';
+import { selfSigned } from '../support/certificate.js';
 import { runProcess } from '../support/process.js';
 
 const BIN = join(ROOT, 'bin/order-saga.js');
@@ -81,17 +82,13 @@ describe('order-saga, with its streams and certificates,', () => {
   });
 
   it('trusts the NODE_EXTRA_CA_CERTS of an env file', async () => {
-    const request = 'req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=test -addext';
-    const made = await runProcess('openssl', [
-      ...request.split(' '),
-      'subjectAltName=IP:127.0.0.1',
-    ]);
-    const secure = createTlsServer({ key: made.stdout, cert: made.stdout }, api);
+    const { key, cert } = await selfSigned('127.0.0.1');
+    const secure = createTlsServer({ key, cert }, api);
     const options = {
       cwd,
       env: { ...env, ORDER_SAGA_URL: `https://127.0.0.1:${await listen(secure)}` },
     };
-    await writeFile(join(cwd, 'ca.pem'), made.stdout.replace(/.*(?=-----BEGIN CERT)/s, ''));
+    await writeFile(join(cwd, 'ca.pem'), cert);
     await writeFile(join(cwd, 'ca.env'), 'NODE_EXTRA_CA_CERTS=ca.pem\n');
 
     const without = await runProcess(BIN, ['list', '--json'], options);

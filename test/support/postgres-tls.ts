@@ -1,20 +1,14 @@
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { TLSSocket } from 'node:tls';
-import { temporaryFolder } from '../../hammer/cleanup.js';
-import { execute } from './process.js';
+import { selfSigned } from './certificate.js';
 
 /** Adds TLS to a test database, with a self-signed certificate for localhost. */
 export async function startTlsProxy(databaseUrl: string) {
   const url = new URL(databaseUrl);
   const target = { host: url.hostname, port: Number(url.port) };
-  const certificateFile = join(temporaryFolder('tls'), 'certificate.pem');
-  const args = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout - -out'.split(' ');
-  const { stdout: key } = await execute('openssl', [...args, certificateFile]);
-  const cert = await readFile(certificateFile);
+  const { key, cert, certificateFile } = await selfSigned('localhost');
   const server = createServer((socket) => {
     socket.on('error', () => undefined);
     socket.once('data', () => {

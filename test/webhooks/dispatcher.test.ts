@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict';
+import { Client, Connection } from '@temporalio/client';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import { DefaultLogger } from '@temporalio/worker';
+import { freePort } from '../../src/platform/http/free-port.js';
 import { createLogger } from '../../src/platform/logger.js';
+import { callsToEnd } from '../../src/saga/client/index.js';
+import { createWebhookActivities } from '../../src/webhooks/activities.js';
+import type { Sender } from '../../src/webhooks/attempt.js';
 import { createDeliveries } from '../../src/webhooks/deliveries.js';
 import { dispatch } from '../../src/webhooks/dispatcher.js';
 import type { Dispatcher } from '../../src/webhooks/dispatcher.js';
 import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
 import { createQueue, queryOf } from '../../src/webhooks/queue.js';
+import { retriesOn } from '../../src/webhooks/retries.js';
 import { createSlots } from '../../src/webhooks/slots.js';
 import type { TakeSlot } from '../../src/webhooks/slots.js';
 import { createDatabase } from '../support/postgres.js';
@@ -36,15 +44,19 @@ describe('the webhook dispatcher', () => {
   });
   after(() => database.drop());
 
+  const sender = (): Sender => ({
+    queue: createQueue(queryOf(database.pool)),
+    takeSlot: counted(createSlots()),
+    renderBody: () => Promise.resolve('{}'),
+    sendOptions: { allowPrivate: true },
+    logger: createLogger('test', 'silent'),
+  });
+
   /** @returns the function that stops it. */
   function start(overrides: Partial<Dispatcher> = {}): () => Promise<void> {
     const stopping = new AbortController();
     const dispatcher: Dispatcher = {
-      queue: createQueue(queryOf(database.pool)),
-      takeSlot: counted(createSlots()),
-      renderBody: () => Promise.resolve('{}'),
-      sendOptions: { allowPrivate: true },
-      logger: createLogger('test', 'silent'),
+      ...sender(),
       startRetries: (_delivery, delayMs) => Promise.resolve(void delays.push(delayMs)),
       graceMs: 30_000,
       ...overrides,
@@ -167,5 +179,66 @@ describe('the webhook dispatcher', () => {
     await start()();
 
     assert.deepEqual([disabled.received.length, enabled.received.length], [0, 1]);
+  });
+
+  it('sends nothing for an event that was purged after its delivery was taken', async () => {
+    const { received } = await subscribe();
+    await order();
+
+    await start({ renderBody: () => Promise.resolve(undefined) })();
+
+    assert.deepEqual([received.length, delays], [0, []]);
+  });
+
+  it('warns of few starts while Temporal is down, and keeps each retry in the queue', async () => {
+    await subscribe();
+    await order();
+    const [taken] = await sender().queue.take();
+    const connection = Connection.lazy({ address: `127.0.0.1:${await freePort()}` });
+    cleanUps.push(() => callsToEnd(connection, 30_000).then(() => connection.close()));
+    const errors: unknown[] = [];
+    const startRetries = retriesOn(new Client({ connection }), 'unused', (error) =>
+      errors.push(error),
+    );
+
+    await Promise.all(Array.from({ length: 300 }, () => startRetries(taken!, 0)));
+
+    assert.equal(errors.length, 10);
+    await makeOverdue();
+    assert.equal((await sender().queue.take())[0]?.deliveryId, taken!.deliveryId);
+  });
+
+  describe('and the activity of a retry', () => {
+    /** @returns a function that runs the activity for the one delivery. */
+    async function retryWith(overrides: Partial<Sender> = {}) {
+      const [taken] = await sender().queue.take();
+      const { sendWebhook } = createWebhookActivities({ ...sender(), ...overrides });
+      const activity = new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') });
+      return () => activity.run(sendWebhook, taken!);
+    }
+
+    it('send nothing once the endpoint is disabled', async () => {
+      const { id, received } = await subscribe();
+      await order();
+      const retry = await retryWith();
+
+      await createEndpoints(database.pool).update(TENANT, id, { status: 'disabled' });
+
+      assert.deepEqual([await retry(), received.length], ['obsolete', 0]);
+    });
+
+    it('share the endpoint’s slots, so that a retry comes back later', async () => {
+      const { id, received } = await subscribe();
+      const orderId = await order();
+      const takeSlot = createSlots();
+      const held = Array.from({ length: 10 }, () => takeSlot(id));
+      const retry = await retryWith({ takeSlot });
+
+      await assert.rejects(retry(), { type: 'WebhookSlotsTaken', nonRetryable: false });
+      held[0]?.();
+      await retry();
+
+      assert.deepEqual([await statusOf(orderId), received.length], ['succeeded', 1]);
+    });
   });
 });

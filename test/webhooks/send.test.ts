@@ -137,6 +137,14 @@ describe('a webhook request', () => {
     }
   });
 
+  it('does not count a 101 without an upgrade as accepted', async () => {
+    const { statusCode, error } = await sendTo((response) =>
+      response.socket?.end('HTTP/1.1 101 Switching Protocols\r\n\r\n'),
+    );
+
+    assert.deepEqual([statusCode, error], [101, 'The receiver returned 101.']);
+  });
+
   it('does not connect to a loopback address, even if only DNS reveals it', async () => {
     receiver = await startReceiver();
     let connections = 0;
