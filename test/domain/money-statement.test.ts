@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { moneyStatement } from '../../src/domain/money-statement.js';
+import { moneyStatement, sagaMoneyStatement } from '../../src/domain/money-statement.js';
 import type { OrderMoney } from '../../src/domain/money-statement.js';
 import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.js';
 
@@ -43,6 +43,8 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
     order('cancelled', 'unknown', 'done', REFUNDED),
     order('cancelled', 'done', 'done', { ...REFUNDED, capture: 'unknown' }),
     order('cancelled', 'done', 'done'),
+    // Staff have captured the hold, and a shop's own payment service has refunded it.
+    { ...order('cancelled', 'done', 'done', REFUNDED), amountCaptured: 4500 },
     // Another step's compensation is stuck.
     order('needs_attention', 'done', 'done', REFUNDED),
   ],
@@ -62,6 +64,15 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
     order('processing', 'pending'),
     order('processing', 'running'),
     order('processing', 'done', 'none', { capture: 'running' }),
+  ],
+  'Payment of $45.00 follows the checks': [
+    {
+      ...order('processing', 'pending'),
+      steps: [
+        { name: 'check#fraud', state: 'running', compensationState: 'none' },
+        ...order('processing', 'pending').steps,
+      ],
+    },
   ],
   'Payment of $45.00 pending': [
     order('processing', 'running', 'none', { waitingSince: '2026-01-01T00:00:00Z' }),
@@ -167,4 +178,42 @@ describe('the money statement', () => {
       'Charged $45.00, refunded $10.00, refund of $5.00 pending',
     );
   });
+
+  for (const [waitingSince, word] of [
+    [undefined, 'stuck'],
+    ['2026-01-01T00:00:00Z', 'pending'],
+  ] as const) {
+    it(`calls a refund that needs attention ${word} if the provider has ${waitingSince ? 'accepted' : 'not accepted'} it`, () => {
+      const steps = [
+        { name: 'refund', state: 'stuck', ...(waitingSince && { waitingSince }) },
+      ] as const;
+
+      assert.equal(
+        moneyStatement({ ...CONFIRMED, amountPending: 1000 }, [
+          { status: 'pending', amount: 1000, steps },
+        ]),
+        `Charged $45.00, refund of $10.00 ${word}`,
+      );
+    });
+  }
+
+  for (const [compensationState, statement] of [
+    ['none', 'Not charged'],
+    ['running', 'May have been charged $45.00, refund in progress'],
+  ] as const) {
+    it(`says "${statement}" in the Web UI for a payment that this run has not sent`, () => {
+      const payment = {
+        name: 'payment',
+        key: 'pay',
+        compensationKey: 'comp:pay',
+        state: 'pending',
+        compensationState,
+      } as const;
+
+      assert.equal(
+        sagaMoneyStatement({ amountMinor: 4500, currency: 'USD' }, [payment]),
+        statement,
+      );
+    });
+  }
 });

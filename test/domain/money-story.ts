@@ -104,6 +104,12 @@ export class Story {
     return this.#read();
   }
 
+  /** The newest own refund has ended, and no record says how. */
+  loseResult(): this {
+    this.#change(this.own.length, { status: 'succeeded', state: 'unknown' });
+    return this.#read();
+  }
+
   resolveCompensation(way: Way = 'plain'): this {
     return this.#cancel({ compensationState: 'resolved', interventions: [this.#resolve(way)] });
   }

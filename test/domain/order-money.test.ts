@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { withView } from '../../src/domain/money-facts.js';
 import { moneyOf } from '../../src/domain/order-money.js';
 import type { Money } from '../../src/domain/order-money.js';
+import { unpaidResolvesOf } from '../../src/domain/unpaid-resolves.js';
 import { Story } from './money-story.js';
 
 /**
@@ -159,6 +160,11 @@ describe('the money of an order of 3000', () => {
         [(s) => s.dispute('needs_response').resolveRefund().dispute('won'), UNTOUCHED],
       ],
       [
+        'a refund of the stuck call that comes to light after a dispute',
+        [(s) => s.dispute('under_review').resolveRefund().callLands('succeeded'), PAID],
+        [(s) => s.dispute('won'), PAID],
+      ],
+      [
         'a dispute, and not a dashboard refund that comes after it',
         [
           (s) => s.dispute('under_review').resolveRefund().dashboardRefund(1_000),
@@ -191,6 +197,19 @@ describe('the money of an order of 3000', () => {
         [(s) => s.refundEnds('failed'), { resolved: 2_500, ...kept(500) }],
       ],
     ]);
+  });
+
+  it('does not free a disputed refund because of a view that a restore has made older than its resolve', () => {
+    const story = stuckRefund();
+    const [untouched, inquiry] = [story.record!, story.dispute('warning_needs_response').record];
+    const { order, own } = story.dispute('needs_response').resolveRefund();
+    const withoutDispute = { ...untouched, view: { ...story.view, dispute: null } };
+
+    for (const record of [null, untouched, inquiry, withoutDispute]) {
+      const money = moneyOf(order, own, record);
+      assert.deepEqual(amountsOf(money), { left: 2_000 });
+      assert.equal(money.covers.refunds.get('own-1')?.dispute, 'stands');
+    }
   });
 
   describe('after a resolve that is linked with a dashboard refund of its amount is one refund:', () => {
@@ -355,6 +374,17 @@ describe('the money of an order of 3000', () => {
     ]);
   });
 
+  describe('with a refund whose result is lost, so that an operator may have paid it,', () => {
+    table(stuckRefund, [
+      [
+        'counts it as returned, and a dashboard refund of its amount as the same money',
+        [(s) => s.loseResult(), PAID],
+        [(s) => s.dashboardRefund(1_000), PAID],
+        [(s) => s.refundEnds('failed'), PAID],
+      ],
+    ]);
+  });
+
   describe('without a resolve', () => {
     table(confirmed, [
       [
@@ -416,5 +446,19 @@ describe('the money of an order of 3000', () => {
 
       assert.deepEqual(amountsOf(moneyOf(story.order, [], record)), UNTOUCHED);
     });
+  });
+
+  it('shows an unpaid resolve although a dashboard refund has paid another one', () => {
+    const story = stuckRefund().stuckRefund(1_000);
+    story.resolveRefund('plain', 1).resolveRefund('plain', 2);
+    const unpaid = () =>
+      unpaidResolvesOf({ ...story.order, createdAt: new Date(0) }, story.own, story.record).map(
+        ({ name }) => name,
+      );
+
+    story.dashboardRefund(1_000);
+    assert.deepEqual(unpaid(), ['the refund own-2']);
+    story.dashboardRefund(1_000);
+    assert.deepEqual(unpaid(), []);
   });
 });

@@ -129,6 +129,10 @@ describe('the check before an order’s commit', () => {
       'a quick order': { payment: QUICK },
       'one recent call, after a long time in the queue': { payment: QUEUED },
       'local steps of a recent request': { payment: QUICK, start: local(4) },
+      'an older order with one recent call, within its deadline': {
+        payment: { startedAt: ago(10), endedAt: ago(1) },
+        start: { isLevel5: false },
+      },
       'an order whose cancel is requested': { row: 'cancelled' },
       'the commit of a refund': { saga: 'refundOrder' },
     },
@@ -143,6 +147,10 @@ describe('the check before an order’s commit', () => {
         start: { isLevel5: false },
       },
       'quick local steps of an old request': { payment: QUICK, start: local(60) },
+      'quick local steps of an older order, which lacks the time of its request': {
+        payment: QUICK,
+        start: { stepExecution: 'local', requestedAt: undefined },
+      },
       'an order whose row is lost': { row: 'lost' },
       'two refunds that add up': { charge: refunded(refund(400), refund(600)) },
       'a pending refund': { charge: refunded(refund(1_000, { status: 'pending' })) },

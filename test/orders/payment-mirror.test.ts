@@ -292,6 +292,23 @@ describe('the payment mirror of an order of ¥1,000', () => {
       assert.deepEqual([await shown(), await sent()], [['failed', 0, 700], ['failed']]);
     });
 
+    it('reports only the one of two that an operator has paid outside, and only once', async () => {
+      const refundId = await refund(id, refundIn('running', 'processing'));
+      await reject();
+      const row = await show(id, [{ ...paid, ...FAILED }]);
+      const [, second] = (await read(id)).refunds;
+      await mirror.settleRefund(row, second!, BY, () => undefined);
+
+      await show(id, [{ ...paid, ...FAILED }]);
+
+      const successes = await events('refund.succeeded');
+      assert.deepEqual(
+        successes.map(({ data }) => data['refundId']),
+        [refundId],
+      );
+      assert.deepEqual(await shown(), ['failed', 300, 700]);
+    });
+
     for (const [when, prepare] of Object.entries({
       'only after the rejection': () => Promise.resolve(),
       'before and after the rejection': () => show(id, [paid]),
@@ -348,6 +365,20 @@ describe('the payment mirror of an order of ¥1,000', () => {
       });
     }
 
+    it('sends refund.failed only when a read confirms the failure', async () => {
+      const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+      const made = reported(1_000, { isCompensation: true, status: 'pending' });
+      const before = await stateOf(id);
+      const { steps } = cancelled(stuck('422 refund-needs-operator'));
+      await update('orders', 'steps = $1', JSON.stringify(steps));
+
+      await mirror.add(before, viewOf({ providerRefunds: [made] }));
+      assert.deepEqual(await events('refund.failed'), []);
+
+      await show(id, [{ ...made, ...FAILED }]);
+      assert.equal((await events('refund.failed')).length, 1);
+    });
+
     for (const [other, expected] of [
       ['pending', [700, false]],
       ['failed', [700, false]],
@@ -402,11 +433,11 @@ describe('the payment mirror of an order of ¥1,000', () => {
   });
 
   describe('the guard against a duplicate', () => {
-    const ask = (id: string, refundId: string, fresh: () => Promise<OrderRow>) =>
+    const ask = (id: string, refundId: string, fresh: () => Promise<OrderRow>, attempt = 2) =>
       createDuplicateGuard(mirror.store, createRefundStore(database.pool), { fresh })(
         id,
         `${refundId}:refund`,
-        2,
+        attempt,
       );
 
     it('sends nothing while the payment cannot be read', async () => {
@@ -419,11 +450,20 @@ describe('the payment mirror of an order of ¥1,000', () => {
       );
     });
 
+    it('reads the payment for the first attempt of a repair, however new the refund is', async () => {
+      const id = await order();
+      const refundId = await refund(id, { undone_by: 'repair-1' });
+      const fresh = () => show(id, [reported(300)]);
+
+      assert.match((await ask(id, refundId, fresh, 1)) ?? '', /^Not sent: someone has made/);
+    });
+
     for (const [what, made, isStopped] of [
       ['a pending refund of its amount', { status: 'pending' }, true],
       ['a failed one', FAILED, false],
       ['one of another amount', { amount: 301 }, false],
       ['another refund of ours', { refundKey: 'REF-other:refund' }, false],
+      ['an old one that no read had shown', { createdAt: '2020-01-01T00:00:00.000Z' }, false],
     ] as const) {
       it(`${isStopped ? 'stops' : 'sends'} a refund on each attempt after ${what}`, async () => {
         const id = await order();
@@ -607,6 +647,18 @@ describe('the payment mirror of an order of ¥1,000', () => {
       assert.deepEqual([attention, statement], [[], 'Refunded ¥1,000']);
     });
 
+    it('still keeps the money if a read from before its compensation finishes last', async () => {
+      const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+      const [before, view] = [await stateOf(id), viewOf({})];
+      const { steps } = cancelled(REFUNDED);
+      await update('orders', `status = 'cancelled', steps = $1`, JSON.stringify(steps));
+      await show(id, [failedCompensation()]);
+
+      await mirror.add(before, view);
+
+      assert.equal((await read(id)).amountKept, 1_000);
+    });
+
     it('keeps nothing while a dispute has returned the money, and all of it once that is won', async () => {
       const id = await order(cancelled(REFUNDED));
       const failed = failedCompensation();
@@ -725,6 +777,30 @@ describe('the payment mirror of an order of ¥1,000', () => {
       await makeDue();
 
       assert.deepEqual(await follow([]), [orderId]);
+    });
+
+    it('gives up an order that is still unknown after a day', async () => {
+      await follow([[anOrder().orderId]]);
+      await update('payment_reads', `due_at = now(), created_at = now() - interval '25 hours'`);
+
+      await follow([]);
+
+      assert.equal((await database.pool.query('table payment_reads')).rowCount, 0);
+    });
+
+    it('ends its round if the service promises more, but does not move its cursor', async () => {
+      const id = await order();
+      let pages = 0;
+      const server = await startServer((_request, response) => {
+        pages += 1;
+        response.end(JSON.stringify({ changes: [{ orderId: id }], cursor: 'same', hasMore: true }));
+      });
+      const refresh = async () => Boolean(await show(id, [reported(200)]));
+      const given = { payment: { url: server.url }, store: mirror.store, updates: { refresh } };
+
+      await followThreeRounds(given as unknown as ChangeFeed).finally(server.close);
+
+      assert.deepEqual([pages, (await read(id)).amountRefunded], [4, 200]);
     });
 
     it('reads a view again once a refund that a restore has lost is rebuilt', async () => {

@@ -77,12 +77,16 @@ describe('the guards of a refund of an order of 1000', () => {
 
   const current = async () => withPayment(order, await store.ofOrder('demo', order.id), null);
 
-  /** @returns the refund, or the slug of the problem. */
-  async function admit(asked: RefundAsked, support = {}) {
+  async function decide(asked: RefundAsked, support = {}) {
     const locked = await current();
     const refund = refundOf('new', asked, locked);
     const all = { hasRefunds: true, hasReturns: true, knowsRefunds: true, knowsReturns: true };
-    const problem = whyNotRefundable(asked, refund, locked, { ...all, ...support });
+    return { refund, problem: whyNotRefundable(asked, refund, locked, { ...all, ...support }) };
+  }
+
+  /** @returns the refund, or the slug of the problem. */
+  async function admit(asked: RefundAsked, support = {}) {
+    const { refund, problem } = await decide(asked, support);
     return problem?.type.slug ?? { amount: refund.amountMinor, items: refund.items };
   }
 
@@ -119,6 +123,12 @@ describe('the guards of a refund of an order of 1000', () => {
     assert.deepEqual(await restock({ amount: 1, items: pens(1) }), { amount: 1, items: pens(1) });
     for (const items of [pens(2), [BOOK, { sku: 'pen', quantity: 1 }]])
       assert.equal(await restock({ amount: 1, items }), 'restock-exceeds-order');
+  });
+
+  it('name the first item that exceeds the order, and count the others', async () => {
+    const asked = { restock: true, amount: 1, items: [...pens(5), { ...BOOK, quantity: 2 }] };
+
+    assert.match((await decide(asked)).problem?.message ?? '', /still out by 2 × PEN and 1 more/);
   });
 
   it('fix the units of a whole restock, so that it takes none of a pending return', async () => {
