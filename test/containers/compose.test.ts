@@ -5,7 +5,7 @@ import packageJson from '../../package.json' with { type: 'json' };
 import type { StepDocument } from '../../src/orders/documents.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { openTerminal, openTutorial, stop } from '../e2e/tutorial/reader.js';
-import { PENDING } from '../e2e/upgrade/scenarios.js';
+import { PENDING, REJECTED_REFUND } from '../e2e/upgrade/scenarios.js';
 import { actAsCustomer, untilPending } from '../e2e/upgrade/staged-orders.js';
 import { requestRefund } from '../e2e/upgrade/staged-refunds.js';
 import { ledgersOf } from '../e2e/upgrade/system.js';
@@ -258,6 +258,7 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
   });
 
   it('restores orders, money, stock and workflows after the volumes are lost', async () => {
+    const stuck = await placeStuckOrder();
     const [paid, open] = [await buy(), await placeOpenOrder()];
     const response = await resend(shop, paid, 'wait=60');
     const stock = await cli('stock list --csv');
@@ -276,10 +277,21 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
       restore +
         backups.take(/migrate/) +
         backups.take(/restore\.sql/) +
-        backups.take(/up --wait worker/) +
-        backups.take(/doctor/),
+        backups.take(/up --detach api/),
     );
+    await until(() => isUp(`${shop.apiUrl}/startupz`));
+    const resolve = await shop.send(`/orders/${stuck.orderId}/undo/resolve`, {
+      token: 'ops-token',
+      body: { step: 'payment', who: 'ada', why: 'paid since the backup', paidOutside: true },
+    });
+    assert.equal(resolve.status, 202, resolve.text);
+    assert.equal(await shop.compose('ps', '--all', '--quiet', 'worker'), '');
+    await paste(backups.take(/up --wait worker/) + backups.take(/doctor/));
 
+    assert.deepEqual(
+      [await ended(shop, stuck.orderId), await ledgersOf(shop, stuck.orderId)],
+      ['cancelled', ['charge']],
+    );
     assert.deepEqual(others, []);
     assert.equal((await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077, 0);
     assert.equal(await cli('stock list --csv'), stock);
@@ -412,6 +424,18 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
   async function placeOpenOrder(): Promise<Placed> {
     const order = await place(shop, { ...ORDER, ...PENDING });
     await untilPending(shop, order.orderId);
+    return order;
+  }
+
+  /** A sold-out order whose refund is stuck. The payment service would accept it after its next start. */
+  async function placeStuckOrder(): Promise<Placed> {
+    await shop.set({ FAULTS: 'on' });
+    await paste(up);
+    await shop.set({ FAULTS: 'off' });
+    await shop.payment.faults([REJECTED_REFUND]);
+    const order = await place(shop, SOLD_OUT);
+    const statusOf = async () => (await shop.get(`/orders/${order.orderId}`)).json['status'];
+    await until(async () => (await statusOf()) === 'needs_attention');
     return order;
   }
 
