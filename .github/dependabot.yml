@@ -5,6 +5,8 @@ updates:
     directory: /
     schedule:
       interval: weekly
+    # The major versions that we hold back would fill the default of five.
+    open-pull-requests-limit: 20
     groups:
       temporal:
         patterns: ['@temporalio/*', protobufjs]
