@@ -1,6 +1,7 @@
 /** `npm run compatibility:record -- <commit>`: stores the public interface of a release, once. */
 import { execFileSync } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
+import { Runtime } from '@temporalio/worker';
 import { mochaGlobalTeardown } from '../../support/global.js';
 import { sharedStack } from '../../support/stack.js';
 import { currentFacts } from './facts.js';
@@ -56,6 +57,8 @@ try {
   }
 } finally {
   await mochaGlobalTeardown();
+  // The runtime's log forwarding would keep Node alive.
+  await Runtime.instance().shutdown();
 }
 
 /** Leaves out the facts that follow from a stronger one, to keep the file readable. */
