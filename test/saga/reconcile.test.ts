@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { ServiceError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import {
   CancelledFailure,
   defaultDataConverter,
   defaultPayloadConverter,
   mapToPayloads,
+  ValueError,
 } from '@temporalio/common';
 import { msToTs } from '@temporalio/common/time';
 import { MockActivityEnvironment } from '@temporalio/testing';
@@ -20,13 +20,6 @@ import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.js';
 const SECOND_MS = 1_000;
 
 const SILENT = { logger: new DefaultLogger('ERROR', () => undefined) };
-
-/** An error as the gRPC client throws it. */
-const DATA_LOSS = Object.assign(new Error('15 DATA_LOSS'), {
-  code: 15,
-  details: 'corrupted history event batch',
-  metadata: {},
-});
 
 describe('rows that Postgres has lost', () => {
   it('are all restored eventually, even if the first round is interrupted', async () => {
@@ -46,23 +39,9 @@ describe('rows that Postgres has lost', () => {
     assert.equal(rows.size, orders.length);
   });
 
-  it('are restored even if Temporal has lost the history of one of the orders', async () => {
-    const orders = ordersEvery(SECOND_MS, 100);
-    const damaged = orders[50]?.input.id ?? '';
-    const { rows, round } = database(orders, { damaged });
-
-    const counts = await round();
-
-    assert.deepEqual(counts, { restored: 99, failed: 1 });
-    assert.ok(!rows.has(damaged));
-  });
-
   it('are restored even if one memo cannot be decoded', async () => {
     const orders = ordersEvery(SECOND_MS, 100);
-    const { rows, round } = database(orders, {
-      damaged: orders[50]!.input.id,
-      isMemoDamaged: true,
-    });
+    const { rows, round } = database(orders, { undecodable: orders[50]!.input.id });
 
     assert.deepEqual([await round(), rows.size], [{ restored: 99, failed: 1 }, 99]);
   });
@@ -183,9 +162,8 @@ interface ClosedOrder {
 }
 
 interface Faults {
-  /** ID of an order whose history Temporal can't read. */
-  readonly damaged?: string;
-  readonly isMemoDamaged?: boolean;
+  /** The ID of an order whose payloads cannot be decoded. */
+  readonly undecodable?: string;
   readonly beforeSave?: () => void;
 }
 
@@ -199,10 +177,7 @@ function ordersEvery(milliseconds: number, count: number): readonly ClosedOrder[
 }
 
 /** A database that has no row of these orders yet, and the reconciler's rounds over it. */
-function database(
-  orders: readonly ClosedOrder[],
-  { damaged = '', isMemoDamaged = false, beforeSave }: Faults = {},
-) {
+function database(orders: readonly ClosedOrder[], { undecodable = '', beforeSave }: Faults = {}) {
   const rows = new Set<string>();
   let comparedUntil: Date | undefined;
   let compared = 0;
@@ -226,7 +201,7 @@ function database(
   };
   const store = { ...openOrders, saveOutcome, read: () => Promise.resolve(undefined) };
   const options = {
-    client: temporalWith(orders, damaged, isMemoDamaged),
+    client: temporalWith(orders, undecodable),
     store,
     taskQueue: 'orders',
     limits: LIMITS,
@@ -255,11 +230,7 @@ interface ListRequest {
 }
 
 /** Temporal with these orders, all of them completed, and listed in this order. */
-function temporalWith(
-  orders: readonly ClosedOrder[],
-  damaged: string,
-  isMemoDamaged: boolean,
-): Client {
+function temporalWith(orders: readonly ClosedOrder[], undecodable: string): Client {
   const known = new Map(
     orders.map(({ input, closedMs }) => {
       const workflowId = input.workflowId;
@@ -282,8 +253,8 @@ function temporalWith(
         describe: () => Promise.resolve(known.get(workflowId)),
       }),
       result: (workflowId: string) =>
-        known.get(workflowId)?.memo.resourceId === damaged
-          ? Promise.reject(new ServiceError('Failed to read the history', { cause: DATA_LOSS }))
+        known.get(workflowId)?.memo.resourceId === undecodable
+          ? Promise.reject(new ValueError('Unknown encoding: binary/encrypted'))
           : Promise.resolve({ answerVersion: 1, status: 'confirmed' }),
     },
     workflowService: {
@@ -301,10 +272,9 @@ function temporalWith(
             memo: {
               fields: {
                 ...mapToPayloads(defaultPayloadConverter, memo),
-                ...(isMemoDamaged &&
-                  memo.resourceId === damaged && {
-                    tenant: { metadata: { encoding: Buffer.from('binary/encrypted') } },
-                  }),
+                ...(memo.resourceId === undecodable && {
+                  tenant: { metadata: { encoding: Buffer.from('binary/encrypted') } },
+                }),
               },
             },
             closeTime: msToTs(closeTime.getTime()),

@@ -5,7 +5,7 @@ import { Overloaded } from '../../postgres/errors.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import { isSaga, withAfterCommit } from '../bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.js';
-import { isDamaged, isEngineUnavailable } from '../temporal/errors.js';
+import { isEngineUnavailable } from '../temporal/errors.js';
 import { withoutBacklog } from './backlog.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
@@ -162,7 +162,7 @@ export async function reconcileOnce(
     );
   }
 
-  /** @throws only if a server is down. One unreadable workflow does not hold up the others. */
+  /** @throws only if a server is down, or Temporal cannot show the history. A payload that cannot be decoded is logged. */
   async function restoreOne(saga: SagaRuntime, { workflowId, id }: LostSaga): Promise<string> {
     const ids = id === undefined ? { workflowId } : { [saga.definition.idField]: id };
     try {
@@ -170,8 +170,8 @@ export async function reconcileOnce(
       log.warn('restored the lost rows of a saga', ids);
       return 'restored';
     } catch (error) {
-      const isEngineDown = isEngineUnavailable(error) && !isDamaged(error);
-      if (isEngineDown || isStoreDown?.(error) || error instanceof Overloaded) throw error;
+      if (isEngineUnavailable(error) || isStoreDown?.(error) || error instanceof Overloaded)
+        throw error;
       log.error('cannot restore the lost rows of a saga', { ...ids, error });
       return 'failed';
     }

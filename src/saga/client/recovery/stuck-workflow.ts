@@ -2,7 +2,6 @@ import type { Client } from '@temporalio/client';
 import { errorText, SAGA_FAILURES } from '../../common/index.js';
 import type { StepRecord } from '../../common/index.js';
 import { callEngine } from '../temporal/calls.js';
-import { isDamaged } from '../temporal/errors.js';
 import { decodePayload } from '../temporal/history.js';
 import type { RunningRun } from '../temporal/runs.js';
 
@@ -103,10 +102,8 @@ async function lastTaskFailures(client: Client, workflowId: string, runId: strin
       execution: { workflowId, runId },
       maximumPageSize: 20,
     }),
-  ).catch((error: unknown) => {
-    if (!isDamaged(error)) throw error;
-  });
-  const events = response?.history?.events ?? [];
+  );
+  const events = response.history?.events ?? [];
   const completedAt = events.findIndex((event) => event.workflowTaskCompletedEventAttributes);
   const failures = events
     .slice(0, completedAt < 0 ? undefined : completedAt)

@@ -4,7 +4,6 @@ import { isGrpcServiceError, NamespaceNotFoundError, ServiceError } from '@tempo
 /** Codes of `google.rpc.Code`. */
 const DEADLINE_EXCEEDED = 4;
 const NOT_FOUND = 5;
-const DATA_LOSS = 15;
 
 /** INVALID_ARGUMENT and OUT_OF_RANGE: the request itself is wrong. */
 const CALLER_ERRORS: ReadonlySet<number> = new Set([3, 11]);
@@ -31,10 +30,6 @@ export class EngineUnavailable extends Error {
 /** @internal */
 export const isEngineUnavailable = (error: unknown): boolean =>
   error instanceof EngineUnavailable || isTransient(error);
-
-/** Whether Temporal has lost part of this one workflow, so that a retry will not help. */
-export const isDamaged = (error: unknown): boolean =>
-  grpcErrorOf(error instanceof EngineUnavailable ? error.cause : error)?.code === DATA_LOSS;
 
 /**
  * Whether Temporal returned NOT_FOUND. The SDK wraps that error for some calls only.

@@ -2,7 +2,7 @@
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { Payload, SerializationContext } from '@temporalio/common';
 import { callEngine } from './calls.js';
-import { isDamaged, isUnknownToTemporal } from './errors.js';
+import { isUnknownToTemporal } from './errors.js';
 
 /**
  * The page size counts batches of events, of which one may hold a saga's whole input. A page must arrive within a
@@ -61,7 +61,7 @@ export const inputOf = async (
   runId: string,
 ): Promise<unknown> => (await startOf(client, workflowId, runId)).input;
 
-/** A run's events, page by page. The last one is undefined if Temporal has lost the rest. */
+/** A run's events, page by page. The last one is undefined if Temporal no longer has the run. */
 export async function* eventsOf(
   client: Client,
   workflowId: string,
@@ -77,7 +77,7 @@ export async function* eventsOf(
         nextPageToken,
       }),
     ).catch((error: unknown) => {
-      if (!isDamaged(error) && !isUnknownToTemporal((error as Error).cause)) throw error;
+      if (!isUnknownToTemporal((error as Error).cause)) throw error;
     });
     yield* page === undefined ? [undefined] : (page.history?.events ?? []);
     nextPageToken = page?.nextPageToken ?? new Uint8Array();
