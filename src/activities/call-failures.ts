@@ -1,5 +1,5 @@
 /** The failures that a service's response can become, and their messages. */
-import { log } from '@temporalio/activity';
+import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { FAILURES } from '../domain/failures.js';
 import { formatMoney } from '../domain/money.js';
@@ -8,6 +8,17 @@ import { factsOf, summaryOf } from '../platform/downstream/meaning.js';
 import type { Facts } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
 import type { StepAttempt } from '../saga/model/index.js';
+
+/** A call waits for this share of the time for which it has been failing, so a short fault delays it little. */
+const BACKOFF_SHARE = 0.25;
+
+/** A step's longest backoff, as in the library's retry policy. `retryDelayMs` adds that policy's limit of a minute. */
+const MAX_SHARE_OF_DEADLINE = 0.1;
+
+export interface TimedResponse extends ServiceResponse {
+  /** How long the call took, with any wait for its turn. */
+  readonly elapsedMs?: number;
+}
 
 export interface NamedCall {
   readonly path: string;
@@ -27,11 +38,11 @@ export const describe = ({ path, label = path }: NamedCall, response: ServiceRes
  */
 export function unknownOutcome(
   call: NamedCall,
-  response: ServiceResponse,
+  response: TimedResponse,
   attempt: StepAttempt,
   flaw = '',
 ): Error {
-  const nextRetryDelay = attempt.retryDelayMs(response.retryAfterMs);
+  const nextRetryDelay = attempt.retryDelayMs(delayAfter(response, attempt));
   const why =
     response.status < 300
       ? ` with a body that does not confirm the call: ${flaw}`
@@ -43,6 +54,36 @@ export function unknownOutcome(
     message: `${describe(call, response)}${why}`,
     ...(nextRetryDelay !== undefined && { nextRetryDelay }),
   });
+}
+
+/**
+ * Lengthens `Retry-After` as a fault lasts. Many calls at its pace would meet a provider's rate limit, and a 429 starts
+ * their deadlines over.
+ *
+ * A step that waits keeps the service's delay, because a wake cannot end an activity's backoff.
+ */
+function delayAfter(response: TimedResponse, { hasWaited }: StepAttempt): number {
+  const { status, retryAfterMs, elapsedMs = 0 } = response;
+  if (status === 429 || !(retryAfterMs > 0) || hasWaited) return retryAfterMs;
+  const info = activityInfo();
+  // A stuck call's deadline is 0, so its delay does not grow here.
+  const deadlineMs = info.scheduleToCloseTimeoutMs;
+  const spentMs = info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs + elapsedMs;
+  // The time spent may include a backlog. The sum is too large if earlier responses have asked for less.
+  const failingMs = Math.min(spentMs, earlierDelaysMs(retryAfterMs, info.attempt - 1));
+  const backoffMs = Math.min(
+    failingMs * BACKOFF_SHARE,
+    // A service that returns just in time still gets its call.
+    (deadlineMs - spentMs) / 2,
+    deadlineMs * MAX_SHARE_OF_DEADLINE,
+  );
+  return Math.max(retryAfterMs, Math.floor(backoffMs));
+}
+
+/** The sum of a call's delays so far. They equal `Retry-After` until a share of their sum is longer. */
+function earlierDelaysMs(retryAfterMs: number, retries: number): number {
+  const evenRetries = Math.min(retries, 1 / BACKOFF_SHARE);
+  return retryAfterMs * evenRetries * (1 + BACKOFF_SHARE) ** (retries - evenRetries);
 }
 
 /** Explains an error response, as in " (payment_unreadable: the provider has charged $20.00)". */

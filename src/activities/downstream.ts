@@ -26,7 +26,7 @@ import { pending } from '../saga/model/index.js';
 import type { Pending, StepAttempt } from '../saga/model/index.js';
 import { reasonOf } from '../util/reason-of.js';
 import { describe, rejected, unexpected, unknownOutcome } from './call-failures.js';
-import type { NamedCall } from './call-failures.js';
+import type { NamedCall, TimedResponse } from './call-failures.js';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {
@@ -171,12 +171,13 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
   return { ...Object.fromEntries(usable), ...factsOf(body) };
 }
 
-function post(
+async function post(
   service: Service,
   { path, label = path, key, body, isCompensation }: KeyedPost,
   attempt: StepAttempt,
-): Promise<ServiceResponse> {
+): Promise<TimedResponse> {
   const { signal, tenant } = attempt;
+  const begunMs = performance.now();
   const send = (): Promise<ServiceResponse> =>
     inSpan(`POST ${label}`, { isCall: true }, async () => {
       const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
@@ -187,9 +188,11 @@ function post(
       });
       return response;
     });
-  if (!hasLimit(service)) return send();
   const subjects = subjectsOf(tenant, body);
-  return callAtPace(service, attempt, { key, subjects, isCompensation, label, send });
+  const response = await (hasLimit(service)
+    ? callAtPace(service, attempt, { key, subjects, isCompensation, label, send })
+    : send());
+  return { ...response, elapsedMs: performance.now() - begunMs };
 }
 
 /** The worker gives each service a limit. A service that a fork or a test has built by hand may have none. */

@@ -308,6 +308,21 @@ describe('step activities', () => {
     }
   });
 
+  it('lengthens Retry-After in a lasting fault, by at most half of what a slow call leaves', async () => {
+    const down = script({ status: 503, headers: { 'retry-after': '1' } });
+    respond = (request, response) => void setTimeout(down, 200, request, response);
+    const options = { attempt: 25, spentMs: 280_000 };
+
+    for (const failure of [
+      await failureOf(() => run('chargePayment', CHARGE, options)),
+      await failureOf(() => run('reserveInventory', RESERVATION, options)),
+      await failureOf(() => run('refundPayment', REFUND, options)),
+    ]) {
+      const delayMs = Number(failure.nextRetryDelay);
+      assert.ok(delayMs > 1_000 && delayMs < 9_950, String(delayMs));
+    }
+  });
+
   it('sets no retry delay for a zero or invalid Retry-After, because Temporal would treat 0 as the last attempt', async () => {
     for (const header of ['0', '-1', '1,5', '7, 7', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT']) {
       respond = script({ status: 503, headers: { 'retry-after': header } });

@@ -6,7 +6,7 @@ import { ended } from '../../support/money.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
-import { PAUSED } from '../../../hammer/fake-stripe/account.js';
+import { ApiError, PAUSED } from '../../../hammer/fake-stripe/account.js';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 
@@ -103,6 +103,22 @@ describe('npm start with PAYMENT_PROVIDER=stripe and manual capture', () => {
     const orderId = idOf(await placing);
     assert.deepEqual([await ended(stack, orderId), stripe.moneyOf(orderId)], ['confirmed', PAID]);
     await until(hasAlerted);
+  });
+
+  it('retries less often while Stripe fails, and then pays once', async () => {
+    const recover = stripe.reject('create', new ApiError(503, 'Stripe is down.'));
+    const headers = { prefer: 'respond-async' };
+    const order = await stack.post({ ...ORDER, paymentMethod: 'pm_card_visa' }, { headers });
+    const workflow = stack.temporal.workflow.getHandle(String(order.json['sagaId']));
+
+    // The payment service asks for one second.
+    await until(async () => {
+      const [call] = (await workflow.describe()).raw.pendingActivities ?? [];
+      return Number(call?.currentRetryInterval?.seconds) >= 2;
+    }).finally(recover);
+
+    const orderId = idOf(order);
+    assert.deepEqual([await ended(stack, orderId), stripe.moneyOf(orderId)], ['confirmed', PAID]);
   });
 
   it('cancels the hold of a sold-out order', async () => {
