@@ -4,6 +4,9 @@ import { Orders } from './orders.js';
 import { Refunds } from './refunds.js';
 import type { ApiResponse, CallOptions } from './types.js';
 
+/** The routes that take both a GET and a POST. Only their GET returns 200. */
+const COLLECTION = /^[^?#]*\/(?:orders|refunds|webhook-endpoints)\/*(?:[?#]|$)/;
+
 export class OrderSaga {
   readonly orders: Orders;
   readonly refunds: Refunds;
@@ -24,7 +27,12 @@ export class OrderSaga {
       status === 204 || (status < 300 && json !== NO_JSON) ? (json as T) : undefined;
     if (method.toUpperCase() === 'GET') return this.#api.call({ path, read }, options);
     const maxRetries = options.maxRetries ?? 0;
-    return this.#api.call({ path, method, body, read }, { ...options, maxRetries });
+    // After a 301 or 302, `fetch` repeats a POST as a GET.
+    const readWrite = (response: ApiResponse): T | undefined =>
+      response.redirected && response.status === 200 && COLLECTION.test(path)
+        ? undefined
+        : read(response);
+    return this.#api.call({ path, method, body, read: readWrite }, { ...options, maxRetries });
   }
 
   /** Sends one request, and returns the response whatever its status. It fails as `fetch` does. */
