@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { Client } from '@temporalio/client';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
 import { SEARCH_ATTRIBUTES } from '../../src/platform/temporal/search-attributes.js';
+import { reconcileOnce } from '../../src/saga/client/index.js';
 import type { placeOrder } from '../../src/workflows/index.js';
 import { anInput, anOrder, boundOrders } from '../support/orders.js';
 import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
@@ -70,6 +72,14 @@ describe('placeOrder on the time-skipping test server', () => {
     worker = await Worker.create({ ...options, connection: environment.nativeConnection });
   });
   after(() => environment.teardown().then(world.drop));
+
+  for (const kind of ['connection', 'nativeConnection'] as const) {
+    it(`reconciles on its ${kind}, although it cannot list workflows`, async () => {
+      const client = new Client({ connection: environment[kind] });
+
+      assert.deepEqual(await reconcileOnce([boundOrders(world.pool, client, taskQueue)]), {});
+    });
+  }
 
   it('ends an order of each kind as on the dev server', async () => {
     const { client } = environment;

@@ -117,7 +117,7 @@ export async function restoreLostRows(
 
 /** The time-skipping test server cannot list workflows. The code UNIMPLEMENTED alone could also be a proxy's 404. */
 const lacksVisibility = (error: unknown): boolean =>
-  grpcErrorOf(error)?.details.includes('ListWorkflowExecutions is unimplemented') === true;
+  grpcErrorOf(error)?.message.includes('ListWorkflowExecutions is unimplemented') === true;
 
 const identified = (page: readonly Listed[]): SagaRef[] =>
   page.flatMap(({ tenant, id, workflowId }) =>

@@ -43,13 +43,15 @@ export const isPastDeadline = (error: unknown): boolean =>
 
 /**
  * Returns the gRPC error of a failed call, whether or not the SDK has wrapped it. Undefined for any other error.
+ * Read its text from `message`, because a native connection leaves `details` empty.
  * @internal
  */
 export function grpcErrorOf(
   error: unknown,
 ): (Error & { readonly code: number; readonly details: string }) | undefined {
-  const cause = error instanceof ServiceError ? error.cause : error;
-  return isGrpcServiceError(cause) ? cause : undefined;
+  // A native connection's own error also passes for the wrapper, because the two classes have one name.
+  if (isGrpcServiceError(error)) return error;
+  return error instanceof ServiceError && isGrpcServiceError(error.cause) ? error.cause : undefined;
 }
 
 export function isTransient(error: unknown): boolean {
@@ -57,5 +59,5 @@ export function isTransient(error: unknown): boolean {
   const cause = grpcErrorOf(error);
   if (cause === undefined) return false;
   // The server rejects a new search attribute until its caches have it.
-  return !CALLER_ERRORS.has(cause.code) || /search attribute/i.test(cause.details);
+  return !CALLER_ERRORS.has(cause.code) || /search attribute/i.test(cause.message);
 }
