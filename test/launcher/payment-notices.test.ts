@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { PAUSED } from '../../hammer/fake-stripe/account.js';
 import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
+import { noticePrinter } from '../../src/launcher/payment-notices.js';
+import { newOrder, startOnFakeStripe } from '../services/stripe/service.js';
 import { built, ROOT } from '../support/build.js';
 import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
 import { startProcess } from '../support/process.js';
@@ -43,5 +46,27 @@ describe('npm start in Stripe mode', () => {
       await launcher.stop();
       await Promise.all([stripe.close(), removeFolders(base)]);
     }
+  });
+
+  it('prints a fault once, although each retry has another request ID, and again if its cause changes', async () => {
+    const { stripe, service, stop } = await startOnFakeStripe();
+    const said: string[] = [];
+    const print = noticePrinter((line) => said.push(line));
+    const order = newOrder();
+    try {
+      for (const fault of [PAUSED, PAUSED, PAUSED, 'testmode_charges_only', PAUSED]) {
+        stripe.account.setFault(fault);
+        assert.equal((await service.charge(order)).status, 503);
+        print(service.log().split('\n'));
+      }
+    } finally {
+      await stop();
+    }
+
+    const problems = said.filter((line) => line.includes('[req_'));
+    assert.deepEqual(
+      problems.map((line) => line.includes('testmode_charges_only')),
+      [false, true, false],
+    );
   });
 });
