@@ -304,7 +304,7 @@ describe('order-saga stock, with counts and files,', () => {
     assert.match((await load('available,sku,name\n1,000,B')).err, /line 2.*If you meant 1,000/);
   });
 
-  it('sets a shelf count, whatever was sold before', async () => {
+  it('sets the available units, whatever was sold before', async () => {
     await stock('set', 'A', '10');
     await reserve(6, 'A');
 

@@ -31,7 +31,10 @@ Examples:
     .description('Set the units on hand or available, and create the SKU if it is new.')
     .argument('<sku>', 'as orders name it', sku)
     .argument('<on-hand>', 'includes all units that were sold', integer(0, STOCK_LIMITS.units))
-    .option('--available', 'the number is what can be sold now, such as a shelf count')
+    .option(
+      '--available',
+      'the number is what can be sold now, without units that are sold but not yet shipped',
+    )
     .action((name: string, units: number, options: { available?: boolean }) => {
       const body = options.available ? { available: units } : { onHand: units };
       return run(options, async (context) => (await load()).stock(context, name, body));
