@@ -382,6 +382,11 @@ describe('the money of an order of 3000', () => {
         [(s) => s.dashboardRefund(1_000), PAID],
         [(s) => s.refundEnds('failed'), PAID],
       ],
+      [
+        'ignores the terms of an earlier resolve, and counts the dashboard refund once',
+        [(s) => s.resolveRefund('paid outside').loseResult(), PAID],
+        [(s) => s.dashboardRefund(1_000), PAID],
+      ],
     ]);
   });
 

@@ -208,6 +208,28 @@ describe('the webhook dispatcher', () => {
     assert.equal((await sender().queue.take())[0]?.deliveryId, taken!.deliveryId);
   });
 
+  it('lets only 200 starts wait while Temporal hangs', async () => {
+    await subscribe();
+    await order();
+    const [taken] = await sender().queue.take();
+    let respond = (): void => undefined;
+    const hanging = new Promise<void>((resolve) => (respond = resolve));
+    let starts = 0;
+    const client = {
+      connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
+      workflow: { start: () => ((starts += 1), hanging) },
+    } as unknown as Client;
+    const startRetries = retriesOn(client, 'unused', assert.ifError);
+
+    const starting = Array.from({ length: 300 }, () => startRetries(taken!, 0));
+    await until(() => starts > 0);
+    assert.equal(starts, 10);
+    respond();
+    await Promise.all(starting);
+
+    assert.equal(starts, 10 + 200);
+  });
+
   describe('and the activity of a retry', () => {
     /** @returns a function that runs the activity for the one delivery. */
     async function retryWith(overrides: Partial<Sender> = {}) {

@@ -377,6 +377,19 @@ describe('the payment service in Stripe mode', () => {
       assert.deepEqual(requests('refund'), []);
     });
 
+    it('says why a refund is pending, although a later one has no reason', async () => {
+      await service.charge(order);
+      Object.assign(refundOutside(400), {
+        status: 'pending',
+        pending_reason: 'insufficient_funds',
+      });
+
+      const { status, body } = await service.compensate(order);
+
+      assert.deepEqual([status, body['pendingReason']], [503, 'insufficient_funds']);
+      assert.equal(stripe.account.refundsOf(paymentId()).length, 2);
+    });
+
     it('waits for an outside refund that is pending without a reason', async () => {
       await service.charge(order);
       refundOutside(1000).status = 'pending';
@@ -680,19 +693,22 @@ describe('the payment service in Stripe mode', () => {
           socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
         });
         const env = { OUTBOUND_PROXY: 'on', HTTP_PROXY: proxy.url, HTTPS_PROXY: proxy.url };
-        const proxied = await startStripeService(database.pool, { ...stripe, url }, env);
         // A call that misses the proxy must not leave this machine.
         const { lookup } = dns;
         const lookups = mock.method(dns, 'lookup', (host: string, ...rest: [never, never]) => {
           assert.ok(!expected.includes(host), `${host} was resolved.`);
           lookup(host, ...rest);
         });
+        try {
+          const proxied = await startStripeService(database.pool, { ...stripe, url }, env);
 
-        const { body } = await proxied.send('/provider').finally(() => lookups.mock.restore());
+          const { body } = await proxied.send('/provider').finally(() => proxied.app.close());
 
-        await proxied.app.close();
-        proxy.close();
-        assert.deepEqual([body['ok'], [...targets]], [false, [expected]]);
+          assert.deepEqual([body['ok'], [...targets]], [false, [expected]]);
+        } finally {
+          lookups.mock.restore();
+          proxy.close();
+        }
       });
     }
 

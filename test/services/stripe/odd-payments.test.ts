@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { ApiError, missing } from '../../../hammer/fake-stripe/account.js';
+import { metricsText } from '../../../src/platform/metrics/registry.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
@@ -30,6 +31,8 @@ describe('a payment that differs from its record', () => {
   }
   const totals = async (): Promise<number[][]> =>
     (await service.totals()).map((one) => [one.amountCharged, one.amountRefunded]);
+
+  const alertCounts = async () => (await metricsText()).match(/^\w+_alerts_total\{.*/gm)!;
 
   async function switchAccount(): Promise<void> {
     await service.app.close();
@@ -105,9 +108,11 @@ describe('a payment that differs from its record', () => {
     const fields = { amount: '1000', currency: 'eur', payment_method: 'pm_ok' };
     const { id } = stripe.account.create({ ...fields, 'metadata[charge_key]': `${order}:pay` });
     stripe.account.confirm(id, {});
+    const before = await alertCounts();
 
     assert.equal((await service.compensate(order)).summary, '200 voided');
 
+    assert.deepEqual(await alertCounts(), before);
     assert.deepEqual([await totals(), (await service.totals())[0]?.orderId], [[[1000, 0]], null]);
   });
 
