@@ -104,17 +104,19 @@ describe('a payment that differs from its record', () => {
     assert.deepEqual(await totals(), [[0, 0]]);
   });
 
-  it("is not adopted if it is another program's, which uses one of our metadata keys", async () => {
-    const fields = { amount: '1000', currency: 'eur', payment_method: 'pm_ok' };
-    const { id } = stripe.account.create({ ...fields, 'metadata[charge_key]': `${order}:pay` });
-    stripe.account.confirm(id, {});
-    const before = await alertCounts();
+  for (const name of ['charge_key', 'order_id']) {
+    it(`is not adopted if it is another program's, which uses our metadata key ${name}`, async () => {
+      const fields = { amount: '1000', currency: 'eur', payment_method: 'pm_ok' };
+      const { id } = stripe.account.create({ ...fields, [`metadata[${name}]`]: `${order}:pay` });
+      stripe.account.confirm(id, {});
+      const before = await alertCounts();
 
-    assert.equal((await service.compensate(order)).summary, '200 voided');
+      assert.equal((await service.compensate(order)).summary, '200 voided');
 
-    assert.deepEqual(await alertCounts(), before);
-    assert.deepEqual([await totals(), (await service.totals())[0]?.orderId], [[[1000, 0]], null]);
-  });
+      assert.deepEqual(await alertCounts(), before);
+      assert.deepEqual([await totals(), (await service.totals())[0]?.orderId], [[[1000, 0]], null]);
+    });
+  }
 
   it('alerts, and does not hide the other payments, if it is listed without a currency', async () => {
     await service.charge(order);
