@@ -181,16 +181,6 @@ export interface StepAttempt {
    */
   readonly hasWaited?: boolean;
   /**
-   * Whether the call repeats one of this run that has returned `pending()`.
-   * @internal
-   */
-  readonly isPoll?: boolean | undefined;
-  /**
-   * Reads how much of the activity's deadline is spent and left, and its longest backoff. Without one, no time is left.
-   * @internal
-   */
-  readonly deadline?: () => Readonly<Record<'spentMs' | 'leftMs' | 'maxBackoffMs', number>>;
-  /**
    * Whether the attempt may fail with an `Overflow`.
    * @internal
    */

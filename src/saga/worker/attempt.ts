@@ -2,7 +2,7 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
 import { reasonOf } from '../../util/reason-of.js';
 import { isProgrammingError, stackOf } from '../../util/stack-trace.js';
-import { allowedDelayMs, maxBackoffMs, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
+import { allowedDelayMs, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
 import type { StepAttempt, StepContext } from '../common/index.js';
 
 /** After this many attempts, a stuck compensation's own backoff is longer than any delay that a service may request. */
@@ -17,7 +17,7 @@ const SHORT_BACKOFFS = 7;
  * @throws an `ApplicationFailure` as it is, `CancelledFailure` after a cancel, and otherwise a retryable `StepUnknown`.
  */
 export async function runAttempt<T>(
-  { direction, timeoutMs, isForwardOnly, isPoll }: StepContext,
+  { direction, timeoutMs, isForwardOnly }: StepContext,
   act: (begin: () => StepAttempt, toFailure: (error: unknown) => Error) => Promise<T>,
 ): Promise<T> {
   const context = Context.current();
@@ -43,7 +43,7 @@ export async function runAttempt<T>(
       limitMs = Math.min(timeoutMs, info.startToCloseTimeoutMs - REPORT_MARGIN_MS - elapsedMs());
       if (limitMs <= 0) throw new Error('no time was left for the call');
       timer = setTimeout(() => controller.abort(), limitMs);
-      return { signal: controller.signal, retryDelayMs, timeoutMs: limitMs, isPoll, deadline };
+      return { signal: controller.signal, retryDelayMs, timeoutMs: limitMs };
     }, toFailure);
   } catch (error) {
     throw toFailure(error);
@@ -78,14 +78,9 @@ export async function runAttempt<T>(
     // 0 means no deadline.
     if (deadlineMs === 0 && info.attempt > SHORT_BACKOFFS) return undefined;
     if (deadlineMs === 0) return allowedDelayMs(requestedMs);
-    return allowedDelayMs(requestedMs, deadlineMs - deadline().spentMs, deadlineMs);
-  }
-
-  function deadline(): ReturnType<NonNullable<StepAttempt['deadline']>> {
-    const deadlineMs = info.scheduleToCloseTimeoutMs;
     // The time is measured by Temporal's clock and a stopwatch, because this machine's clock may be off.
     const spentMs =
       info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs + elapsedMs();
-    return { spentMs, leftMs: deadlineMs - spentMs, maxBackoffMs: maxBackoffMs(deadlineMs) };
+    return allowedDelayMs(requestedMs, deadlineMs - spentMs, deadlineMs);
   }
 }
