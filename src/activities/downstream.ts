@@ -114,8 +114,11 @@ export async function postStep(
   const type = isVoided(response)
     ? FAILURES.stepVoided
     : rejections.get(rejectionOf(response) ?? '');
-  // The service has accepted this very request, so a wrong URL or a bad deploy is the likely cause.
-  if (type === undefined && attempt.hasWaited) throw unknownOutcome(call, response, attempt);
+  // The service has accepted this very request, so a wrong URL or a bad deploy is the likely cause. A forward-only
+  // step is not compensated after such an error, but asks for an operator.
+  const isForwardOnly = attempt.retries !== undefined;
+  if (type === undefined && attempt.hasWaited && !isForwardOnly)
+    throw unknownOutcome(call, response, attempt);
   if (type === undefined) throw unexpected(FAILURES.stepRejected, call, response);
   throw rejected(type, call, response, reported());
 }

@@ -323,6 +323,21 @@ describe('step activities', () => {
     }
   });
 
+  for (const [kind, isForwardOnly, after400] of [
+    ['a step', false, 'StepUnknown'],
+    ['a forward-only step', true, 'StepRejected'],
+  ] as const) {
+    it(`keeps Retry-After in the poll of ${kind}, and takes a 400 for ${after400}`, async () => {
+      const options = { attempt: 20, spentMs: 40_000, context: { isPoll: true, isForwardOnly } };
+      const poll = () => failureOf(() => run('chargePayment', CHARGE, options));
+
+      respond = script({ status: 503, headers: { 'retry-after': '1' } });
+      assert.equal((await poll()).nextRetryDelay, 1_000);
+      respond = script(problem(400, 'validation-failed'));
+      assert.equal((await poll()).type, after400);
+    });
+  }
+
   it('sets no retry delay for a zero or invalid Retry-After, because Temporal would treat 0 as the last attempt', async () => {
     for (const header of ['0', '-1', '1,5', '7, 7', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT']) {
       respond = script({ status: 503, headers: { 'retry-after': header } });

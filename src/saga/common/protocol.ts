@@ -176,7 +176,7 @@ export interface StepAttempt {
    */
   readonly detailFields?: readonly string[] | undefined;
   /**
-   * Whether an earlier forward call, of any run, has returned `pending()`. Never set in a forward-only saga.
+   * Whether an earlier forward call, of any run, has returned `pending()`. In a forward-only saga, only a poll has it.
    * @internal
    */
   readonly hasWaited?: boolean;

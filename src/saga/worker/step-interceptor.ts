@@ -165,6 +165,7 @@ function runStep(
     if (!context.isForwardOnly) return {};
     const count = interventions.filter(({ action }) => action === 'retry').length;
     return {
+      ...(context.isPoll && { hasWaited: true }),
       retries: {
         count,
         finalTypes: Object.keys(findStep(saga.definition, step)?.rejections ?? {}),
