@@ -17,7 +17,7 @@ const MAX_SHARE_OF_DEADLINE = 0.1;
 
 export interface TimedResponse extends ServiceResponse {
   /** How long the call took, with any wait for its turn. */
-  readonly elapsedMs?: number;
+  readonly elapsedMs: number;
 }
 
 export interface NamedCall {
@@ -63,7 +63,7 @@ export function unknownOutcome(
  * A step that waits keeps the service's delay, because a wake cannot end an activity's backoff.
  */
 function delayAfter(response: TimedResponse, { hasWaited }: StepAttempt): number {
-  const { status, retryAfterMs, elapsedMs = 0 } = response;
+  const { status, retryAfterMs, elapsedMs } = response;
   if (status === 429 || !(retryAfterMs > 0) || hasWaited) return retryAfterMs;
   const info = activityInfo();
   // A stuck call's deadline is 0, so its delay does not grow here.
