@@ -66,9 +66,10 @@ groups:
           runbook: docs/operations.md#webhooksbehind
 
       - alert: UndoFails
-        # A restart can cause a minute of failures, but not five.
+        # A restart can cause two minutes of failures, and each stays in the window for five more.
+        # Keep `for` above that sum, and below ATTENTION_AFTER_SECONDS.
         expr: sum by (step) (rate(order_saga_step_duration_seconds_count{direction="undo",result!="done"}[5m])) > 0
-        for: 5m
+        for: 10m
         labels: { severity: warn }
         annotations:
           summary: 'Compensations of {{ $labels.step }} are failing. After ATTENTION_AFTER_SECONDS their orders need an operator.'

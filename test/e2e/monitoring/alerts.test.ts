@@ -184,12 +184,17 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 12: ['ServiceUnavailable'] },
   },
   {
-    what: 'compensations fail, and then need an operator',
+    what: 'a compensation fails once a minute, and then needs an operator',
     samples: {
-      [attempts('unknown', 'undo')]: counter([0, 10], [2, 50]),
+      [attempts('unknown', 'undo')]: counter([0, 10], [1, 50]),
       [STUCK]: gauge(0, 25),
     },
-    fired: { 13: [], 17: ['UndoFails'], 28: ['OrderNeedsPerson', 'UndoFails'] },
+    fired: { 18: [], 22: ['UndoFails'], 28: ['OrderNeedsPerson', 'UndoFails'] },
+  },
+  {
+    what: 'a service restarts, and compensations fail for two minutes',
+    samples: { [attempts('unknown', 'undo')]: counter([0, 10], [20, 2], [0, 48]) },
+    fired: { 59: [] },
   },
   {
     what: 'an order is overdue at one scrape only',
