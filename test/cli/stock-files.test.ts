@@ -300,6 +300,66 @@ describe('order-saga stock, with counts and files,', () => {
     assert.match(moved.err, /line 3 \("MUG"\): available is read as empty, .*meant 0/);
   });
 
+  describe('with cells that are wrapped as in ="12",', () => {
+    /** Imports a file whose cells in angle brackets are written by `write`. */
+    async function outcomeOf(file: string, write: (cell: string) => string, flags: string[]) {
+      await inventory.pool.query('delete from stock');
+      const content = file.replaceAll(/<(.*?)>/g, (_, cell: string) => write(cell));
+      const { exitCode, out, err } = await load(content, ...flags);
+      return { exitCode, out, err, counts: await available() };
+    }
+
+    for (const [what, rows, counts, says] of [
+      ['whole numbers', '<007>;Mug;<12>\n<B>;Cup;<0>', { '007': 12, B: 0 }, /^$/],
+      ['a negative count', '<A>;Mug;<-2>', { A: 0 }, /"-2", and is imported as 0/],
+      ['an ambiguous count', '<A>;Mug;<2.000>', {}, /ambiguous/],
+      ['decimals', '<A>;Mug;<2.000>\n<B>;Cup;<0.000>', { A: 2, B: 0 }, /are read as 2,/],
+      ['groups', '<A>;Mug;<2.000>\n<>;Cup;<1.234,50>', { A: 2_000 }, /are read as 2000,/],
+      ['a fraction', '<A>;Mug;<1.5>', {}, /whole number/],
+      ['rows without a count', '<A>;Mug;<1>\n<B>;Cup;<>\n<C>;Tee;<parent>', { A: 1 }, /^$/],
+      ['a moved count', '<A>;Plates; 6;<40>\n<B>;Cup;<3>', { A: 6, B: 3 }, /If you meant 40/],
+    ] as const) {
+      it(`reads ${what} as without the wrapping`, async () => {
+        const file = `sku;name;available;note\n${rows}`;
+        const ofExport = ['--available-column', 'available'];
+
+        for (const flags of [[], ofExport]) {
+          const plain = await outcomeOf(file, (cell) => cell, flags);
+
+          assert.deepEqual(await outcomeOf(file, (cell) => `="${cell}"`, flags), plain);
+          assert.deepEqual(await outcomeOf(file, (cell) => `"=""${cell}"""`, flags), plain);
+          if (flags !== ofExport) continue;
+          assert.deepEqual(plain.counts, counts);
+          assert.match(plain.err, says);
+        }
+      });
+    }
+
+    for (const formula of ['=1+1', '=12', '="1"&"2"', '="1"+"2"', '="="12""', '-="2"']) {
+      it(`rejects the count ${formula}`, async () => {
+        const { exitCode, err } = await loadColumn(['="3"', formula]);
+
+        assert.deepEqual(
+          [exitCode, err.match(/line \d+/g), await available()],
+          [2, ['line 3'], {}],
+        );
+        assert.match(err, /whole number/);
+      });
+    }
+
+    it('takes a SKU as written, even if a spreadsheet could have made it', async () => {
+      await load(`sku,available\n="4E+12",1\n="Total",2\n="'Totals",3\n="12" pipe",4`);
+
+      assert.deepEqual(await available(), { '4E+12': 1, Total: 2, "'Totals": 3, '12" pipe': 4 });
+    });
+
+    it('suspects no split count beside a wrapped cell', async () => {
+      const { err } = await load('sku,available,bin\nA,1,="007"\nB,="1",007');
+
+      assert.deepEqual([err, await available()], ['', { A: 1, B: 1 }]);
+    });
+  });
+
   it('warns if the end of a count has become the SKU', async () => {
     assert.match((await load('available,sku,name\n1,000,B')).err, /line 2.*If you meant 1,000/);
   });

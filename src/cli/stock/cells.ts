@@ -11,18 +11,20 @@ const LOOKS_WESTERN = /^(?=.*[a-z0-9])(?:[ -~]|[À-ÿŒœŠšŽž€°½®™–
 
 export const cellOf = (sku: string): string => (SUSPECT.test(sku) ? "'" : '') + escapeFormulas(sku);
 
-/** @throws Error that says what to fix. */
-export function skuIn(cell: string, mustLookWestern: boolean): string {
+/**
+ * @param wasWrapped whether the file has the cell as `="…"`, which no spreadsheet makes by accident.
+ * @throws Error that says what to fix.
+ */
+export function skuIn(cell: string, mustLookWestern: boolean, wasWrapped: boolean): string {
   const { skuLength } = ORDER_LIMITS;
-  const isSuspect = SUSPECT.test(cell);
+  const isSuspect = !wasWrapped && SUSPECT.test(cell);
   const isMarked = isSuspect && cell.startsWith("'");
   const isForeign = mustLookWestern && /[^ -~]/.test(cell) && !LOOKS_WESTERN.test(cell);
   if (isForeign || cell.includes('\0') || (cell.includes('\ufffd') && !isMarked))
     throw new Error('the encoding is unclear. Save the file as UTF-8, or pass --encoding');
   if (isSuspect && !isMarked)
     throw new Error(`a spreadsheet seems to have made this. If it is a SKU, write '${cell}`);
-  // Exports write ="007" to keep the zeros.
-  const sku = unescapeFormulas(isMarked ? cell.slice(1) : cell.replace(/^="(.*)"$/, '$1'));
+  const sku = unescapeFormulas(isMarked ? cell.slice(1) : cell);
   if (sku !== '' && Array.from(sku).length <= skuLength) return sku;
   throw new Error(`sku must have 1 to ${skuLength} characters`);
 }

@@ -47,6 +47,9 @@ interface Layout {
 /** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
 const NO_COUNT = /^(?:|parent|not stocked)$/i;
 
+/** Exports wrap a SKU or a count as in ="007", so that a spreadsheet keeps it as text. */
+const WRAPPED = /^="(.*)"$/;
+
 export const COLUMNS_ADVICE =
   'For a shop’s export, pass --sku-column NAME and --available-column NAME. Rows without a SKU are then skipped.';
 
@@ -66,11 +69,11 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   let withoutSku = 0;
   let withoutCount = 0;
 
-  function unreadRow({ line, cells }: Row): UnreadRow {
+  function unreadRow({ line, cells }: Row, wasSkuWrapped: boolean): UnreadRow {
     const isSplit = cells.length > names.length && /^\d{3}$/.test(cells[countAt + 1] ?? '');
     if (isSplit || overflows(cells))
       throw new Error('the row has more cells than the header. Quote a cell that has a separator');
-    const sku = skuIn(cells[skuAt] ?? '', layout.mustLookWestern);
+    const sku = skuIn(cells[skuAt] ?? '', layout.mustLookWestern, wasSkuWrapped);
     const first = lines.get(sku);
     if (first !== undefined) throw new Error(`the SKU is also on line ${first}. Keep one row`);
     lines.set(sku, line);
@@ -85,7 +88,8 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
 
   const overflows = (cells: Row['cells']): boolean => cells.slice(names.length).some(Boolean);
 
-  function add(row: Row): void {
+  function add(written: Row): void {
+    const row = { ...written, cells: written.cells.map((cell) => cell.replace(WRAPPED, '$1')) };
     const { line, cells } = row;
     const sku = cells[skuAt] ?? '';
     swallowed.push(...swallowedRows(row, header, skuAt, countAt));
@@ -106,10 +110,11 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     }
     if (unread.length + flaws.length === STOCK_LIMITS.importRows)
       throw new Error(`It has more than ${STOCK_LIMITS.importRows} rows. Split it.`);
-    splitCounts.add(row);
+    // A wrapped cell is whole, so it is no part of a split count.
+    splitCounts.add(written);
     shiftedCounts.add(row);
     try {
-      unread.push(unreadRow(row));
+      unread.push(unreadRow(row, WRAPPED.test(written.cells[skuAt] ?? '')));
     } catch (error) {
       flaws.push({ line, sku, text: reasonOf(error) });
     }
