@@ -12,9 +12,12 @@ export const backoffMs = (retries: number): number =>
 export function retryAfterMs(headers: Headers | undefined): number {
   const value = headers?.get('retry-after') ?? '';
   if (/^\d+(\.\d+)?$/.test(value)) return Number(value) * 1_000;
-  const now = Date.parse(headers?.get('date') ?? '') || Date.now();
-  return Math.max(Date.parse(value) - now || 0, 0);
+  const now = parseDate(headers?.get('date') ?? '') || Date.now();
+  return Math.max(parseDate(value) - now || 0, 0);
 }
+
+/** HTTP's asctime form ends with the year. It is in GMT, but `Date.parse` would take it for local time. */
+const parseDate = (value: string): number => Date.parse(value.replace(/ \d{4}$/, '$& GMT'));
 
 /** Runs `work` with a signal that aborts with `outer`, or after the timeout. It leaves no timer or listener behind. */
 export async function withTimeout<T>(

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { retryAfterMs } from '../../src/client/timing.js';
+
+const NOW = ['Mon, 04 Jan 2027 15:45:02 GMT', 'Mon Jan  4 15:45:02 2027'];
+const IN_7_SECONDS = [
+  'Mon, 04 Jan 2027 15:45:09 GMT',
+  'Monday, 04-Jan-27 15:45:09 GMT',
+  'Mon Jan  4 15:45:09 2027',
+  '2027-01-04T15:45:09Z',
+];
+
+describe('the client’s reading of Retry-After', () => {
+  const { TZ } = process.env;
+
+  after(() => {
+    if (TZ === undefined) delete process.env['TZ'];
+    else process.env['TZ'] = TZ;
+  });
+
+  for (const zone of ['Asia/Tokyo', 'America/Los_Angeles']) {
+    it(`takes each form of a date for GMT in ${zone}`, () => {
+      process.env['TZ'] = zone;
+
+      for (const date of NOW) {
+        for (const value of IN_7_SECONDS) {
+          const headers = new Headers({ date, 'retry-after': value });
+
+          assert.equal(retryAfterMs(headers), 7_000, `${value} at ${date}`);
+        }
+      }
+    });
+  }
+});
