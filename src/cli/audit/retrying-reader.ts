@@ -55,7 +55,7 @@ export function createRetryingReader(
   async function takeTurn(spacingMs: number): Promise<void> {
     const waitMs = (): number =>
       Math.max(pausedUntil, spacingMs > 0 ? lastSpacedAt + spacingMs : 0) - performance.now();
-    while (waitMs() > 0) await sleep(waitMs(), undefined, { signal });
+    for (let ms = waitMs(); ms > 0; ms = waitMs()) await sleep(ms, undefined, { signal });
     if (spacingMs > 0) lastSpacedAt = performance.now();
   }
 
