@@ -338,6 +338,16 @@ describe('step activities', () => {
     });
   }
 
+  it('lengthens Retry-After for a forward-only call that is no poll, such as a requested refund', async () => {
+    respond = script({ status: 503, headers: { 'retry-after': '1' } });
+    const options = { attempt: 20, spentMs: 40_000, context: { isForwardOnly: true } };
+
+    const failure = await failureOf(() => run('chargePayment', CHARGE, options));
+
+    const delayMs = Number(failure.nextRetryDelay);
+    assert.ok(delayMs >= 10_000, String(delayMs));
+  });
+
   it('sets no retry delay for a zero or invalid Retry-After, because Temporal would treat 0 as the last attempt', async () => {
     for (const header of ['0', '-1', '1,5', '7, 7', 'soon', 'Thu, 01 Jan 1970 00:00:00 GMT']) {
       respond = script({ status: 503, headers: { 'retry-after': header } });

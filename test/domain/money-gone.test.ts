@@ -21,4 +21,10 @@ describe('the money of an open order of 3000', () => {
       assert.equal(whyMoneyIsGone(happen(new Story('confirmed')).view), cause);
     });
   }
+
+  it('is no cause for a cancel while it is only held', () => {
+    const hold = { ...new Story('confirmed').view, state: 'authorized', amountCharged: 0 };
+
+    assert.equal(whyMoneyIsGone(hold), undefined);
+  });
 });
