@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
-import { built } from '../support/build.js';
+import { built, ROOT } from '../support/build.js';
 import { startServer } from '../support/local-server.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -94,8 +96,9 @@ describe("the Helm chart's commands, environment and secret files:", () => {
     }
   });
 
-  it("an order is confirmed for a SKU that was stocked from a worker's pod", async () => {
-    await cli('stock', 'set', 'BOOK', '25', '--available');
+  it("the README's first order is confirmed after the guide's command in a worker's pod", async () => {
+    const guide = await readFile(join(ROOT, 'docs/kubernetes.md'), 'utf8');
+    await cli(.../stock set .*/.exec(guide)![0].split(' '));
 
     const response = await fetch(`${podOf('api').url}/orders`, {
       method: 'POST',
@@ -105,11 +108,11 @@ describe("the Helm chart's commands, environment and secret files:", () => {
         'idempotency-key': randomUUID(),
         prefer: 'wait=60',
       },
-      body: JSON.stringify({ userId: 'ada', amount: 4500, items: [{ sku: 'BOOK', quantity: 2 }] }),
+      body: JSON.stringify({ userId: 'ada', amount: 4500, currency: 'USD' }),
     });
 
     assert.match(await response.text(), /"status":"confirmed"/);
-    assert.match(await cli('stock', 'get', 'BOOK'), /\b23\b/);
+    assert.match(await cli('stock', 'get', 'DEFAULT'), /\b24\b/);
   });
 
   it("doctor passes in a worker's pod", async () => {
