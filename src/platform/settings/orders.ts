@@ -111,7 +111,8 @@ export const ORDERS = {
   }),
   stepDeadlineMs: setting('STEP_DEADLINE_MS', milliseconds(300_000), {
     usedBy: API_AND_WORKER,
-    description: 'The timeout of all attempts of a step. After it the order is compensated.',
+    description:
+      'The timeout of all attempts of a step. After it the order is compensated. A backlog or a 429 can start it over.',
   }),
   stepWaitSeconds: setting(
     'ORDER_STEP_WAIT_SECONDS',
