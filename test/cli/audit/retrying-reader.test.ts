@@ -16,6 +16,7 @@ describe('the reader of audit', () => {
   // Node 24 prints a warning for a negative delay.
   it('sets no negative timer if its turn comes between two readings of the clock', async () => {
     const server = await startServer((_request, response) => void response.end('{}'));
+    const service = { url: server.url, token: undefined };
     const { signal } = new AbortController();
     const delays: number[] = [];
     let nowMs = 0;
@@ -25,7 +26,7 @@ describe('the reader of audit', () => {
 
     try {
       for (const spacingMs of [10_005, 10_015]) {
-        const read = createRetryingReader('payment', { url: server.url }, () => undefined, signal);
+        const read = createRetryingReader('payment', service, () => undefined, signal);
         await read('/', spacingMs);
         await read('/', spacingMs);
       }
