@@ -354,9 +354,25 @@ describe('order-saga stock, with counts and files,', () => {
     });
 
     it('suspects no split count beside a wrapped cell', async () => {
-      const { err } = await load('sku,available,bin\nA,1,="007"\nB,="1",007');
+      const beside = await load('sku,available,bin\nA,1,="007"\nB,="1",007');
+      const beforeSeparator = await load('available,sku\n5,="010",');
 
-      assert.deepEqual([err, await available()], ['', { A: 1, B: 1 }]);
+      assert.deepEqual([beside.err, beforeSeparator.err], ['', '']);
+      assert.deepEqual(await available(), { A: 1, B: 1, '010': 5 });
+    });
+
+    it('warns of stray quotes that give a SKU the count of a later row', async () => {
+      const { err } = await load('sku,name,available\nA,"Best mug,5\nB,Pipe 12",="7"');
+
+      assert.match(err, /line 2 .*a quote opens a cell that ends on line 3/);
+    });
+
+    it('skips a repeated header whose names are given with their wrapping', async () => {
+      const file = '="sku",="qty"\nA,1\n="sku",="qty"\nB,2';
+
+      await load(file, '--sku-column', '="sku"', '--available-column', '="qty"');
+
+      assert.deepEqual(await available(), { A: 1, B: 2 });
     });
   });
 

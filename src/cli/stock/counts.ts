@@ -69,15 +69,16 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   let withoutSku = 0;
   let withoutCount = 0;
 
-  function unreadRow({ line, cells }: Row, wasSkuWrapped: boolean): UnreadRow {
+  function unreadRow({ line, cells }: Row, values: Row['cells']): UnreadRow {
     const isSplit = cells.length > names.length && /^\d{3}$/.test(cells[countAt + 1] ?? '');
     if (isSplit || overflows(cells))
       throw new Error('the row has more cells than the header. Quote a cell that has a separator');
-    const sku = skuIn(cells[skuAt] ?? '', layout.mustLookWestern, wasSkuWrapped);
+    const wasWrapped = values[skuAt] !== cells[skuAt];
+    const sku = skuIn(values[skuAt] ?? '', layout.mustLookWestern, wasWrapped);
     const first = lines.get(sku);
     if (first !== undefined) throw new Error(`the SKU is also on line ${first}. Keep one row`);
     lines.set(sku, line);
-    return { line, sku, count: cells[countAt] ?? '' };
+    return { line, sku, count: values[countAt] ?? '' };
   }
 
   function availableIn({ line, sku, count }: UnreadRow): number {
@@ -88,33 +89,33 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
 
   const overflows = (cells: Row['cells']): boolean => cells.slice(names.length).some(Boolean);
 
-  function add(written: Row): void {
-    const row = { ...written, cells: written.cells.map((cell) => cell.replace(WRAPPED, '$1')) };
+  function add(row: Row): void {
     const { line, cells } = row;
-    const sku = cells[skuAt] ?? '';
+    // The checks for a split count keep the cells as written, because a wrapped cell is whole.
+    const values = cells.map((cell) => cell.replace(WRAPPED, '$1'));
+    const [sku = '', count = ''] = [values[skuAt], values[countAt]];
     swallowed.push(...swallowedRows(row, header, skuAt, countAt));
     // Joined files repeat the header.
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
     // In a row with too many cells, the SKU or the count may have moved to another cell.
     const fits = cells.length <= names.length;
-    if (!overflows(cells)) noteSeparators({ line, cell: cells[countAt] ?? '' }, separators);
+    if (!overflows(cells)) noteSeparators({ line, cell: count }, separators);
     if (layout.skipsRowsWithoutSku && sku.trim() === '' && fits) {
       withoutSku += 1;
       return;
     }
-    const lacksCount = NO_COUNT.test(cells[countAt]?.trim() ?? '') && !hasOtherSeparator(cells);
+    const lacksCount = NO_COUNT.test(count.trim()) && !hasOtherSeparator(cells);
     if (layout.skipsRowsWithoutCount && lacksCount && fits) {
-      shiftedCounts.add(row);
+      shiftedCounts.add({ ...row, cells: values });
       withoutCount += 1;
       return;
     }
     if (unread.length + flaws.length === STOCK_LIMITS.importRows)
       throw new Error(`It has more than ${STOCK_LIMITS.importRows} rows. Split it.`);
-    // A wrapped cell is whole, so it is no part of a split count.
-    splitCounts.add(written);
-    shiftedCounts.add(row);
+    splitCounts.add(row);
+    shiftedCounts.add({ ...row, cells: values });
     try {
-      unread.push(unreadRow(row, WRAPPED.test(written.cells[skuAt] ?? '')));
+      unread.push(unreadRow(row, values));
     } catch (error) {
       flaws.push({ line, sku, text: reasonOf(error) });
     }

@@ -16,7 +16,7 @@ export function swallowedRows(
     .map((text) => text.split(header.delimiter));
   const isRow = (parts: readonly string[]): boolean =>
     [header.cells.length, first.length].includes(parts.length) &&
-    /^\s*"?-?\d/.test(parts[countAt] ?? '');
+    /^\s*"?(?:="+)?-?\d/.test(parts[countAt] ?? '');
   if (first.length <= Math.max(skuAt, countAt) || !later.some(isRow)) return [];
   const text = `a quote opens a cell that ends on line ${line + later.length}, so these lines are read as one row. If they are separate rows, remove the quote and import again`;
   return [{ line, sku: cells[skuAt] ?? '', text }];
