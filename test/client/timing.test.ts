@@ -7,6 +7,7 @@ const IN_7_SECONDS = [
   'Monday, 04-Jan-27 15:45:09 GMT',
   'Mon Jan  4 15:45:09 2027',
   '2027-01-04T15:45:09Z',
+  'Mon Jan 04 07:45:09 PST 2027',
 ];
 
 describe('the client’s reading of Retry-After', () => {
@@ -18,7 +19,7 @@ describe('the client’s reading of Retry-After', () => {
   });
 
   for (const zone of ['Asia/Tokyo', 'America/Los_Angeles']) {
-    it(`takes each form of a date for GMT in ${zone}`, () => {
+    it(`gives the same delay for each form of a date in ${zone}`, () => {
       process.env['TZ'] = zone;
 
       for (const date of NOW) {
