@@ -26,6 +26,7 @@ export const ALL_RELEASES: readonly Release[] = [
   { commit: '122b6e26', level: 5 },
   { commit: '269aee90', level: 5 },
   { commit: '223db671', level: 5 },
+  { commit: 'e829f2b2', level: 5 },
 ];
 
 /** The releases that this run upgrades from. CI's tier sets `TEST_RELEASES=newest` unless the variable is set. */
