@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { PAUSED } from '../../hammer/fake-stripe/account.js';
 import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
 import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
 import { startShopServices } from '../../hammer/shop-services.js';
@@ -98,10 +99,32 @@ describe('a service at its limit', () => {
   beforeEach(() => {
     behaviorOf = () => 'works';
     stripe.heal();
+    stripe.account.setFault(undefined);
   });
   after(async () => {
     await stopStack();
     await Promise.all([stripe.close(), shop.close()]);
+  });
+
+  // This comes first, because a worker that has just had 429s holds new payments back.
+  it('ends each order at its first deadline while the retries for a paused account meet Stripe’s limit', async () => {
+    const first = stripe.requests.length;
+    const creates = () => stripe.requests.slice(first).filter((one) => one.operation === 'create');
+    stripe.account.setFault(PAUSED);
+    const ids = [...(await placeMany(3)), ...(await placeMany(3, { api: otherApi }))];
+    // Until the service has seen ten failures, a 429 is a limit.
+    await until(() => creates().length >= 20);
+    stripe.setRateLimit({ perSecond: 1, isPerEndpoint: true });
+
+    for (const id of ids) {
+      await ended(stack, id);
+      const { status, reason } = await read(id);
+      assert.deepEqual(
+        [status, reason, await overflowsOf(id), stripe.moneyOf(id).charges],
+        ['cancelled', 'payment-unavailable', [], 0],
+      );
+    }
+    assert.ok(creates().some(({ fault }) => fault === 'rate-limit'));
   });
 
   it('confirms a sale that takes Stripe more than three deadlines, and serves a refund first', async () => {

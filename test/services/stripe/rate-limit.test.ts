@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { ApiError } from '../../../hammer/fake-stripe/account.js';
+import { ApiError, PAUSED } from '../../../hammer/fake-stripe/account.js';
 import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
 import { until } from '../../support/until.js';
-import { newOrder, startOnFakeStripe, TOKEN, TOTALS_PATH } from './service.js';
+import { newOrder, NOTHING, PAID, startOnFakeStripe, TOKEN, TOTALS_PATH } from './service.js';
 import type { StripeService } from './service.js';
 
 describe('the payment service at Stripe’s rate limit', () => {
@@ -114,5 +114,51 @@ describe('the payment service at Stripe’s rate limit', () => {
     const { summary } = await service.charge(order).finally(end);
 
     assert.equal(summary, '503 provider-unavailable');
+  });
+
+  describe('while Stripe is failing', () => {
+    async function failTenCalls(): Promise<void> {
+      const end = stripe.reject('create', PAUSED);
+      for (let count = 0; count < 10; count += 1) await service.charge(newOrder());
+      end();
+    }
+
+    afterEach(async () => {
+      stripe.heal();
+      await service.charge(newOrder());
+    });
+
+    for (const [operation, prepare, call, summary, money] of [
+      ['create', undefined, 'charge', '201', PAID],
+      ['confirm', undefined, 'charge', '201', PAID],
+      ['capture', 'authorize', 'capture', '201', PAID],
+      ['cancel', 'authorize', 'compensate', '200 voided', NOTHING],
+      ['refund', 'charge', 'compensate', '200 refunded', { ...PAID, refunded: 1000 }],
+      ['refund', 'charge', 'refund', '201 succeeded', { ...PAID, refunded: 300 }],
+    ] as const) {
+      it(`returns 503 for a ${call} whose ${operation} is limited, and keeps its key`, async () => {
+        const send = () => (call === 'refund' ? service.refund(order, 300) : service[call](order));
+        if (prepare) await service[prepare](order);
+        await failTenCalls();
+        firstRequest = stripe.requests.length;
+        stripe.fail(operation, 'rate-limit');
+
+        assert.equal((await send()).summary, '503 provider-unavailable');
+        assert.equal((await send()).summary, summary);
+
+        const keys = stripe.requests
+          .slice(firstRequest)
+          .flatMap((request) => (request.operation === operation ? [request.key] : []));
+        assert.deepEqual([keys, stripe.moneyOf(order)], [[keys[0], keys[0]], money]);
+      });
+    }
+
+    it('returns 429 again once a payment has succeeded', async () => {
+      await failTenCalls();
+      await service.charge(newOrder());
+      stripe.fail('create', 'rate-limit');
+
+      assert.equal((await service.charge(order)).summary, '429 provider-limited');
+    });
   });
 });

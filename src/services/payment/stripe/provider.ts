@@ -15,6 +15,7 @@ import type { Log } from './errors.js';
 import { createListedPayments } from './listed-payments.js';
 import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
 import { hasAccountFault, toPayment, toRefund } from './objects.js';
+import { withOutageDetection } from './outages.js';
 import { allowedTypes } from './payment-methods.js';
 import { withRepeats } from './repeats.js';
 import { encodeReturnUrl } from './return-url.js';
@@ -67,7 +68,7 @@ export function createStripeProvider(
 
   const listed = createListedPayments(log);
   const changes = changeReads(stripe, fail);
-  const provider = withRepeats({
+  const provider = withOutageDetection({
     name: 'stripe',
     isLive,
 
@@ -138,7 +139,7 @@ export function createStripeProvider(
     totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
     diagnose: async () => [...(await diagnose(stripe, isLive, fail)), ...listed.findings()],
   });
-  return { ...provider, rejectsDisputedRefunds: true, keyDigest: sha256(secretKey) };
+  return { ...withRepeats(provider), rejectsDisputedRefunds: true, keyDigest: sha256(secretKey) };
 }
 
 function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
