@@ -374,6 +374,98 @@ describe('order-saga stock, with counts and files,', () => {
 
       assert.deepEqual(await available(), { A: 1, B: 2 });
     });
+
+    it('reads a wrapped header, also if it is repeated', async () => {
+      await load('="SKU",="available"\nA,1\n="SKU",="available"\nB,2');
+      await load('="sku";"=""Qty"""\nC;3', '--available-column', 'qty');
+
+      assert.deepEqual(await available(), { A: 1, B: 2, C: 3 });
+    });
+
+    for (const [what, row] of [
+      ['a separator in a name', '="W1",="Bowl, red",="6",="70"'],
+      ['a separator at the start of a name', '="W1",=", red",="6",="70"'],
+      ['a separator after a doubled quote', '="W1",="Screen 24"", black",="6",="70"'],
+      ['a separator that leaves no count', '="W1",="Bowl, red",="",="70"'],
+      ['a separator in the SKU', '="W1, red",="Bowl",="6",="70"'],
+      ['a separator in the count', '="W1",="Bowl",="6",="1,000"'],
+      ['a line break in a name', '="W1",="Bowl\nred",="6",="70",="5"'],
+    ] as const) {
+      it(`rejects a row with ${what}`, async () => {
+        const file = `sku,name,price,available,note\nA,Cup,1,2\n${row}`;
+
+        for (const separator of [',', ';']) {
+          for (const flags of [[], ['--available-column', 'available']]) {
+            const { exitCode, err } = await load(file.replaceAll(',', separator), ...flags);
+
+            assert.match(err, /line 3 .*a separator or a line break cuts a wrapped cell/);
+            assert.deepEqual([exitCode, await available()], [2, {}]);
+          }
+        }
+      });
+    }
+
+    it('rejects a header with a separator in a name before the count', async () => {
+      const { exitCode, err } = await load('="sku",="price, net",="available",="sold"\nA,6,70,3');
+
+      assert.match(err, /line 1: .* cuts a wrapped cell after "price"/);
+      assert.deepEqual([exitCode, await available()], [2, {}]);
+    });
+
+    for (const [what, row] of [
+      ['a cut cell after the SKU and the count', '="W1",="Bowl",="70",="red, large"'],
+      ['a name whose = was removed', '="W1","Bowl, red",="70"'],
+      ['a wrapped name that CSV has quoted', '="W1","=""Bowl,\nred""",="70"'],
+      ['a formula that CSV has quoted', '="W1","=""Bowl ""&F2",="70"'],
+      ['a name that ends in a quote', '="W1",="Pipe 12"",="70",=""'],
+      ['an empty name', '="W1",="",="70",Pipe 12"'],
+    ] as const) {
+      it(`imports a row with ${what}`, async () => {
+        const { err } = await load(`sku,name,available,note,bin\n${row}`);
+
+        assert.deepEqual([err, await available()], ['', { W1: 70 }]);
+      });
+    }
+  });
+
+  describe('with Shopify’s apostrophe before a number,', () => {
+    const loadExport = (rows: string) => load(`Code,available\n${rows}`, '--sku-column', 'Code');
+
+    for (const flags of [
+      ['--sku-column', 'sku'],
+      ['--available-column', 'available'],
+    ] as const) {
+      it(`drops it with ${flags[0]}, and keeps any other apostrophe`, async () => {
+        const file = `sku,available\n'70312,1\n"'0088",2\n'80S-TEE,3\n'1.5,4\n="'9",5`;
+
+        const { err } = await load(file, ...flags);
+
+        assert.deepEqual(err.match(/line \d+/g), ['line 6']);
+        assert.deepEqual(await available(), {
+          70312: 1,
+          '0088': 2,
+          "'80S-TEE": 3,
+          "'1.5": 4,
+          "'9": 5,
+        });
+      });
+    }
+
+    it('rejects a file that has the number with and without it', async () => {
+      assert.match((await loadExport("70312,1\n'70312,2")).err, /line 3 .*also on line 2/);
+    });
+
+    it('warns for as long as a SKU that was stored with it has stock', async () => {
+      const warning = /^warning: line 2 .* second SKU beside the known "'70312".*\n$/;
+      await put([{ sku: "'70312", available: 5 }]);
+
+      assert.match((await loadExport("'70312,3")).err, warning);
+      assert.match((await loadExport("'70312,2")).err, warning);
+      assert.deepEqual(await available(), { "'70312": 5, 70312: 2 });
+
+      await stock('set', "'70312", '0', '--available');
+      assert.equal((await loadExport("'70312,1")).err, '');
+    });
   });
 
   it('warns if the end of a count has become the SKU', async () => {

@@ -12,9 +12,12 @@ import type { Header, Row, RowReader } from './spreadsheet.js';
 import { swallowedRows } from './swallowed-rows.js';
 import { explainAmbiguous, isNegative, noteSeparators, unitsIn } from './units.js';
 import type { Separators } from './units.js';
+import { findCutCell, unwrapped } from './wrapped-cells.js';
 
 export interface CountRow extends Count {
   readonly line: number;
+  /** Whether the file has an apostrophe before the SKU's digits, which is no part of the SKU. */
+  readonly wasMarked: boolean;
 }
 
 /** A row whose count is still text, because a later cell of its column may decide how to read it. */
@@ -41,14 +44,15 @@ interface Layout {
   readonly skipsRowsWithoutSku: boolean;
   readonly skipsRowsWithoutCount: boolean;
   readonly acceptsNegatives: boolean;
+  readonly unmarksNumbers: boolean;
   readonly mustLookWestern: boolean;
 }
 
 /** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
 const NO_COUNT = /^(?:|parent|not stocked)$/i;
 
-/** Exports wrap a SKU or a count as in ="007", so that a spreadsheet keeps it as text. */
-const WRAPPED = /^="(.*)"$/;
+/** Shopify writes the SKU 70312 as '70312, so that a spreadsheet keeps it as text. */
+const MARKED_NUMBER = /^'\d+$/;
 
 export const COLUMNS_ADVICE =
   'For a shop’s export, pass --sku-column NAME and --available-column NAME. Rows without a SKU are then skipped.';
@@ -58,6 +62,9 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   const names = header.cells.map(columnName);
   const skuAt = indexOf(header, layout.skuColumn);
   const countAt = indexOf(header, layout.availableColumn);
+  const lastAt = Math.max(skuAt, countAt);
+  const cutName = findCutCell(header, lastAt);
+  if (cutName !== undefined) throw new Error(`line ${header.line}: ${explainCut(cutName)}.`);
   const splitCounts = createSplitCountFinder(header, skuAt, countAt);
   const shiftedCounts = createShiftedCountFinder(header, skuAt, countAt);
   const lines = new Map<string, number>();
@@ -74,11 +81,13 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     if (isSplit || overflows(cells))
       throw new Error('the row has more cells than the header. Quote a cell that has a separator');
     const wasWrapped = values[skuAt] !== cells[skuAt];
-    const sku = skuIn(values[skuAt] ?? '', layout.mustLookWestern, wasWrapped);
+    const wasMarked = layout.unmarksNumbers && MARKED_NUMBER.test(cells[skuAt] ?? '');
+    const cell = (values[skuAt] ?? '').slice(wasMarked ? 1 : 0);
+    const sku = skuIn(cell, layout.mustLookWestern, wasWrapped);
     const first = lines.get(sku);
     if (first !== undefined) throw new Error(`the SKU is also on line ${first}. Keep one row`);
     lines.set(sku, line);
-    return { line, sku, count: values[countAt] ?? '' };
+    return { line, sku, wasMarked, count: values[countAt] ?? '' };
   }
 
   function availableIn({ line, sku, count }: UnreadRow): number {
@@ -92,13 +101,14 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   function add(row: Row): void {
     const { line, cells } = row;
     // The checks for a split count keep the cells as written, because a wrapped cell is whole.
-    const values = cells.map((cell) => cell.replace(WRAPPED, '$1'));
+    const values = cells.map(unwrapped);
     const [sku = '', count = ''] = [values[skuAt], values[countAt]];
     swallowed.push(...swallowedRows(row, header, skuAt, countAt));
     // Joined files repeat the header.
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
-    // In a row with too many cells, the SKU or the count may have moved to another cell.
-    const fits = cells.length <= names.length;
+    const cutCell = findCutCell(row, lastAt);
+    // In a row with too many cells or a cut one, the SKU or the count may have moved to another cell.
+    const fits = cells.length <= names.length && cutCell === undefined;
     if (!overflows(cells)) noteSeparators({ line, cell: count }, separators);
     if (layout.skipsRowsWithoutSku && sku.trim() === '' && fits) {
       withoutSku += 1;
@@ -115,6 +125,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     splitCounts.add(row);
     shiftedCounts.add({ ...row, cells: values });
     try {
+      if (cutCell !== undefined) throw new Error(explainCut(cutCell));
       unread.push(unreadRow(row, values));
     } catch (error) {
       flaws.push({ line, sku, text: reasonOf(error) });
@@ -125,9 +136,9 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     const { skipsRowsWithoutSku } = layout;
     const rows: CountRow[] = [];
     for (const row of unread) {
-      const { line, sku } = row;
+      const { line, sku, wasMarked } = row;
       try {
-        rows.push({ line, sku, available: availableIn(row) });
+        rows.push({ line, sku, wasMarked, available: availableIn(row) });
       } catch (error) {
         flaws.push({ line, sku, text: reasonOf(error) });
       }
@@ -159,6 +170,9 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
 
   return { add, finish };
 }
+
+const explainCut = (start: string): string =>
+  `a separator or a line break cuts a wrapped cell after ${shown(start)}. Remove the = before that cell`;
 
 /** Whether a row uses another separator, such as `MUG;Mug;0` in a file with commas. */
 const hasOtherSeparator = ([first = '', ...rest]: Row['cells']): boolean =>

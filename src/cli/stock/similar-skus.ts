@@ -1,5 +1,6 @@
 /** Finds the rows that set a second SKU, while the SKU that was meant keeps its stock. */
 import { looseSpelling, plainSpelling, visibleSpelling } from '../../domain/spelling.js';
+import type { Stock } from '../../services/inventory/stock.js';
 import { cellOf } from './cells.js';
 import type { CountRow } from './counts.js';
 import type { Finding } from './findings.js';
@@ -29,7 +30,7 @@ export function similarSkus(
     }
     if (known.has(sku) && lines.has(other)) return undefined;
     return known.has(other)
-      ? `this is a second SKU beside the known ${visibleSpelling(other)}, whose stock the row does not set`
+      ? besideKnown(other)
       : `this is a second SKU beside ${visibleSpelling(other)} on line ${String(lines.get(other))}`;
   }
 
@@ -38,6 +39,26 @@ export function similarSkus(
     return text === undefined ? [] : [{ line, sku, text }];
   });
 }
+
+/**
+ * Finds the rows such as '42 whose SKU is known both with and without the apostrophe, which `similarSkus` passes over.
+ * A SKU cannot be deleted, so the warning ends when the one with the apostrophe has no stock.
+ */
+export function staleMarkedSkus(
+  rows: readonly CountRow[],
+  current: readonly Stock[],
+): readonly Finding[] {
+  const units = new Map(current.map(({ sku, available }) => [sku, available]));
+  return rows
+    .filter(({ sku, wasMarked }) => wasMarked && units.has(sku) && (units.get(`'${sku}`) ?? 0) > 0)
+    .map(({ line, sku }) => {
+      const text = `${besideKnown(`'${sku}`)}. If no order should name that SKU, set it to 0 available`;
+      return { line, sku, text };
+    });
+}
+
+const besideKnown = (sku: string): string =>
+  `this is a second SKU beside the known ${visibleSpelling(sku)}, whose stock the row does not set`;
 
 /** Exports put an apostrophe before a number, or quotes around it, to keep it a text. */
 const unmarked = (sku: string): string => plainSpelling(sku).replaceAll(/^['"` ]+|['" ]+$/g, '');

@@ -3,6 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { CsvError, Parser } from 'csv-parse';
 import { parse } from 'csv-parse/sync';
 import type { Chunks } from './text-file.js';
+import { unwrapped } from './wrapped-cells.js';
 
 export interface Row {
   /** The line on which it begins, from 1. */
@@ -12,7 +13,7 @@ export interface Row {
   readonly raw: string;
 }
 
-export interface Header extends Omit<Row, 'raw'> {
+export interface Header extends Row {
   readonly delimiter: string;
   /** How many characters come before it. */
   readonly offset: number;
@@ -30,7 +31,8 @@ const MAX_TITLE_ROWS = 100;
 const MAX_TOP_LENGTH = 65_536;
 const FORMAT = { record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true, trim: true };
 
-export const columnName = (cell: string): string => cell.normalize('NFKC').trim().toLowerCase();
+export const columnName = (cell: string): string =>
+  unwrapped(cell.trim()).normalize('NFKC').trim().toLowerCase();
 
 /** @returns the first row with all these columns. */
 export async function findHeader(
@@ -45,11 +47,12 @@ export async function findHeader(
   const starts = [0, ...Array.from(top.matchAll(LINE_BREAK), (end) => end.index + end[0].length)];
   // A title need not be valid CSV, so each line is tried as the start of the table.
   for (const [index, offset] of starts.slice(0, MAX_TITLE_ROWS).entries()) {
+    const raw = top.slice(offset, starts[index + 1]);
     for (const delimiter of SEPARATORS) {
       const cells = firstRow(top.slice(offset), delimiter);
       const names = cells.map(columnName);
       if (columns.every((name) => names.includes(columnName(name))))
-        return { line: index + 1, cells, delimiter, offset };
+        return { line: index + 1, cells, raw, delimiter, offset };
     }
   }
   return undefined;

@@ -46,7 +46,7 @@ export async function readStockFile(
   note: (line: string) => void,
 ): Promise<StockFile> {
   const { encoding, skuColumn = COLUMNS[0], availableColumn = COLUMNS[1] } = options;
-  const skipsRowsWithoutSku = (options.skuColumn ?? options.availableColumn) !== undefined;
+  const namesColumn = (options.skuColumn ?? options.availableColumn) !== undefined;
   const isShopExport = options.availableColumn !== undefined;
   const columns = [skuColumn, availableColumn];
   if (new Set(columns.map(columnName).filter(Boolean)).size < columns.length)
@@ -63,10 +63,11 @@ export async function readStockFile(
       const layout = {
         skuColumn,
         availableColumn,
-        skipsRowsWithoutSku,
+        skipsRowsWithoutSku: namesColumn,
         skipsRowsWithoutCount: isShopExport,
         // In the format of `stock list`, -2 may be a typo, or be meant as a change.
         acceptsNegatives: isShopExport,
+        unmarksNumbers: namesColumn,
         mustLookWestern,
       };
       const counts = await readRows(text, header, () => createCountReader(header, layout));

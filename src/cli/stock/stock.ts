@@ -52,8 +52,7 @@ export async function importStock(
     note('warning: the stock cannot be listed, so the rows are not compared with the known SKUs.');
     return [];
   });
-  const knownSkus = current.map(({ sku }) => sku);
-  for (const line of warningLines(stockFile, knownSkus, dryRun)) note(`warning: ${line}`);
+  for (const line of warningLines(stockFile, current, dryRun)) note(`warning: ${line}`);
   const items = rows.map(({ sku, available }) => ({ sku, available }));
   const call = { method: 'POST', path: '/stock', body: { items } } as const;
   const result: Preview = dryRun

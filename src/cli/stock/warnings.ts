@@ -1,17 +1,19 @@
 /** The warnings of an import. */
+import type { Stock } from '../../services/inventory/stock.js';
 import type { CountRow } from './counts.js';
 import { findingLines } from './findings.js';
 import type { Finding } from './findings.js';
-import { similarSkus } from './similar-skus.js';
+import { similarSkus, staleMarkedSkus } from './similar-skus.js';
 import type { StockFile } from './stock-file.js';
 
 /** Each kind has its own limit, so that an export's many negative counts hide no other warning. */
 export function warningLines(
   file: StockFile,
-  knownSkus: readonly string[],
+  current: readonly Stock[],
   showsAll: boolean,
 ): readonly string[] {
   const max = showsAll ? Infinity : undefined;
+  const knownSkus = current.map(({ sku }) => sku);
   const known = new Set(knownSkus);
   const newRows = file.rows.filter(({ sku }) => !known.has(sku));
   return [
@@ -20,6 +22,7 @@ export function warningLines(
     ...findingLines([...guessedSkus(newRows, file.guess), ...listedSkus(newRows)], Infinity),
     ...findingLines(file.negatives, max),
     ...findingLines([...file.warnings, ...similarSkus(file.rows, knownSkus)], max),
+    ...findingLines(staleMarkedSkus(file.rows, current), max),
   ];
 }
 
