@@ -17,7 +17,8 @@ export function retryAfterMs(headers: Headers | undefined): number {
 }
 
 /** HTTP's asctime form names no zone. It is in GMT, but `Date.parse` would take it for local time. */
-const parseDate = (value: string): number => Date.parse(value.replace(/:\d\d \d{4}$/, '$& GMT'));
+const parseDate = (value: string): number =>
+  Date.parse(value.replace(/ \d+:\d\d:\d\d \d{4}$/, '$& GMT'));
 
 /** Runs `work` with a signal that aborts with `outer`, or after the timeout. It leaves no timer or listener behind. */
 export async function withTimeout<T>(

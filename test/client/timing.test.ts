@@ -8,6 +8,7 @@ const IN_7_SECONDS = [
   'Mon Jan  4 15:45:09 2027',
   '2027-01-04T15:45:09Z',
   'Mon Jan 04 07:45:09 PST 2027',
+  'Mon Jan 04 17:45:09 GMT+02:00 2027',
 ];
 
 describe('the client’s reading of Retry-After', () => {
