@@ -34,6 +34,8 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
     CONFIRMED,
     order('processing', 'done'),
     order('processing', 'done', 'none', { capture: 'done' }),
+    // The compensation has reported no outcome, and the provider has refunded nothing.
+    { ...order('cancelled', 'done', 'done'), amountRefunded: 0 },
   ],
   'Charged ¥4,500': [{ ...CONFIRMED, currency: 'JPY' }],
   'Charged $45.00, refunded $10.00': [{ ...CONFIRMED, amountRefunded: 1000 }],
@@ -55,6 +57,8 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
     order('cancelled', 'unknown', 'done', VOIDED),
     order('cancelled', 'done', 'done', { ...VOIDED, capture: 'unknown' }),
     order('cancelled', 'done', 'done', { capture: 'pending' }),
+    // A released hold leaves the provider nothing to refund.
+    { ...order('cancelled', 'done', 'done', { capture: 'pending' }), amountRefunded: 0 },
   ],
   'No charge remains': [
     order('cancelled', 'unknown', 'done'),
