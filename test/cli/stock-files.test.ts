@@ -405,6 +405,24 @@ describe('order-saga stock, with counts and files,', () => {
       });
     }
 
+    it('takes the lines of a cut cell after the count for no rows, and checks the next row', async () => {
+      const file =
+        'sku,name,price,qty,note,tags\nW1,Bowl,6,70,="Wash\nby hand\nonly",="red, large"';
+
+      await load(file, '--available-column', 'qty');
+      const { err } = await load(`${file}\nW2,="Cup, red",6,70`, '--available-column', 'qty');
+
+      assert.deepEqual([err.match(/line \d+/g), await available()], [['line 5'], { W1: 70 }]);
+    });
+
+    it('checks the row after a cell that is never closed', async () => {
+      const { err } = await load(
+        'sku,name,price,available,note\nA,Cup,1,2,="Wash\nB,="Cup, red",6,70',
+      );
+
+      assert.match(err, /line 3 .*cuts a wrapped cell after "Cup"/);
+    });
+
     it('rejects a header with a separator in a name before the count', async () => {
       const { exitCode, err } = await load('="sku",="price, net",="available",="sold"\nA,6,70,3');
 

@@ -12,7 +12,7 @@ import type { Header, Row, RowReader } from './spreadsheet.js';
 import { swallowedRows } from './swallowed-rows.js';
 import { explainAmbiguous, isNegative, noteSeparators, unitsIn } from './units.js';
 import type { Separators } from './units.js';
-import { findCutCell, unwrapped } from './wrapped-cells.js';
+import { createCutFinder, unwrapped } from './wrapped-cells.js';
 
 export interface CountRow extends Count {
   readonly line: number;
@@ -62,8 +62,8 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
   const names = header.cells.map(columnName);
   const skuAt = indexOf(header, layout.skuColumn);
   const countAt = indexOf(header, layout.availableColumn);
-  const lastAt = Math.max(skuAt, countAt);
-  const cutName = findCutCell(header, lastAt);
+  const findCut = createCutFinder(Math.max(skuAt, countAt));
+  const cutName = findCut(header.cells, header.raw);
   if (cutName !== undefined) throw new Error(`line ${header.line}: ${explainCut(cutName)}.`);
   const splitCounts = createSplitCountFinder(header, skuAt, countAt);
   const shiftedCounts = createShiftedCountFinder(header, skuAt, countAt);
@@ -106,7 +106,7 @@ export function createCountReader(header: Header, layout: Layout): RowReader<Cou
     swallowed.push(...swallowedRows(row, header, skuAt, countAt));
     // Joined files repeat the header.
     if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
-    const cutCell = findCutCell(row, lastAt);
+    const cutCell = findCut(cells, row.raw);
     // In a row with too many cells or a cut one, the SKU or the count may have moved to another cell.
     const fits = cells.length <= names.length && cutCell === undefined;
     if (!overflows(cells)) noteSeparators({ line, cell: count }, separators);
