@@ -59,11 +59,17 @@ describe('the detection of a Stripe outage', () => {
 
   for (const method of [...PAYING, ...OTHERS]) {
     it(`takes a 429 of ${method} for a failure from the tenth failure on`, async () => {
-      await fail(9, undefined, method);
+      await fail(9);
       assert.equal(await isLimit(method), true);
 
-      await fail(1, undefined, method);
+      await fail(1);
       assert.equal(await isLimit(method), false);
+    });
+
+    it(`${method === 'refund' ? 'does not count' : 'counts'} the failures of ${method}`, async () => {
+      await fail(10, undefined, method);
+
+      assert.equal(await isLimit(), method === 'refund');
     });
   }
 
@@ -85,10 +91,14 @@ describe('the detection of a Stripe outage', () => {
   it('makes the 429 a plain error, which advances no key and rejects nothing', async () => {
     await fail(10);
 
-    assert.deepEqual(
-      await call('confirm', new Limited('Too many requests.')),
-      new Error('Stripe keeps failing. Too many requests.'),
-    );
+    const error = await call('confirm', new Limited('Too many requests.'));
+
+    assert.equal((error as Error).constructor, Error);
+  });
+
+  it('passes a decline on in an outage', async () => {
+    await fail(10);
+
     await fail(1, new Rejected('card_declined'), 'confirm');
   });
 

@@ -153,6 +153,14 @@ describe('the payment service at Stripe’s rate limit', () => {
       });
     }
 
+    it('still returns 429 for a read, so that audit does not blame the payment', async () => {
+      await service.charge(order);
+      await failTenCalls();
+      stripe.fail('list-refunds', 'rate-limit');
+
+      assert.equal((await service.send(`/charges/${order}:pay`)).summary, '429 provider-limited');
+    });
+
     it('returns 429 again once a payment has succeeded', async () => {
       await failTenCalls();
       await service.charge(newOrder());

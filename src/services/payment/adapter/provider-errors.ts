@@ -40,6 +40,8 @@ const lastingCause = (cause: unknown): Pick<ProblemOptions, 'fields'> =>
 export function explainRead(error: unknown): never {
   const cause = error instanceof Problem ? error.cause : undefined;
   if (!(cause instanceof Error) || cause instanceof Limited) throw error;
+  // A read has no deadline, so its 429 stays one in an outage. For `audit`, a 503 may be about this payment alone.
+  if (cause.cause instanceof Limited) unknownOutcome(cause.cause);
   throw providerUnavailable({
     cause,
     detail: cause.message,

@@ -16,16 +16,20 @@ export function withOutageDetection(provider: Required<Provider>): Required<Prov
   let failures = 0;
   let lastFailureMs = -Infinity;
 
+  const recentFailures = (): number =>
+    performance.now() - lastFailureMs < QUIET_MS ? failures : 0;
+
+  function rethrow(error: unknown): never {
+    if (!(error instanceof Limited) || recentFailures() < MIN_FAILURES) throw error;
+    throw new Error('Stripe keeps failing, and now limits calls.', { cause: error });
+  }
+
   function fail(error: unknown): never {
-    const nowMs = performance.now();
-    if (nowMs - lastFailureMs >= QUIET_MS) failures = 0;
-    if (error instanceof Limited) {
-      throw failures < MIN_FAILURES ? error : new Error(`Stripe keeps failing. ${error.message}`);
+    if (![Limited, Rejected, Unreadable].some((type) => error instanceof type)) {
+      failures = recentFailures() + 1;
+      lastFailureMs = performance.now();
     }
-    if (error instanceof Rejected || error instanceof Unreadable) throw error;
-    failures += 1;
-    lastFailureMs = nowMs;
-    throw error;
+    return rethrow(error);
   }
 
   /** Only a confirm or a capture ends a fault, because a paused account serves reads, and may serve creates. */
@@ -43,7 +47,8 @@ export function withOutageDetection(provider: Required<Provider>): Required<Prov
     retrieve: (...args) => provider.retrieve(...args).catch(fail),
     cancel: (...args) => provider.cancel(...args).catch(fail),
     list: (...args) => provider.list(...args).catch(fail),
-    refund: (...args) => provider.refund(...args).catch(fail),
+    // A refund can keep failing while payments work, so its errors do not count.
+    refund: (...args) => provider.refund(...args).catch(rethrow),
     refunds: (...args) => provider.refunds(...args).catch(fail),
     dispute: (...args) => provider.dispute(...args).catch(fail),
     events: (...args) => provider.events(...args).catch(fail),
