@@ -48,7 +48,7 @@ for (const release of RELEASES) {
       const added = await execute(process.execPath, args, options);
       clientRequest = { key: 'stored-client', token: added.stdout.trim() };
       clientResponse = await stack.post(ORDER, clientRequest);
-      orders = await (release.level >= 2
+      orders = await (release.format >= 2
         ? withApi(stack, root, { PAYMENT_CAPTURE: 'manual' }, (url) =>
             stageOrders(stack, release, url),
           )
@@ -56,9 +56,9 @@ for (const release of RELEASES) {
       refunds = await stageRefunds(stack, release);
       money = await stageMoney(stack, release);
       await shop.stage(stack);
-      if (release.level >= 2) webhooks = await stageWebhooks(stack);
+      if (release.format >= 2) webhooks = await stageWebhooks(stack);
 
-      if (release.level >= 4) backlog = await upgradeWithBacklog(stack, root);
+      if (release.format >= 4) backlog = await upgradeWithBacklog(stack, root);
       else await stack.upgrade();
       stack = { ...stack, showsPaymentUnread: lacksChanges(release) };
     });
@@ -67,7 +67,7 @@ for (const release of RELEASES) {
       await shop.close();
     });
 
-    if (release.level >= 2) {
+    if (release.format >= 2) {
       it('delivers the webhooks that were undelivered', () => webhooks!.assertDelivered(stack));
     }
 
@@ -79,7 +79,7 @@ for (const release of RELEASES) {
 
         // A service forgets its calls when it stops, so these show that the current build did the remaining work.
         const hadWorkLeft = order.response === undefined && scenario.operatorAction !== 'resolve';
-        // From level 5, the refund does not wait for a release that fails.
+        // From format 5, the refund does not wait for a release that fails.
         const isReleasing = scenario.faults?.at(-1)?.operation === 'release';
         const service = isReleasing ? stack.inventory : stack.payment;
         assert.equal((await service.calls(order.orderId)).length > 0, hadWorkLeft);
@@ -99,7 +99,7 @@ for (const release of RELEASES) {
       it(`ends an order that was ${scenario.name}`, () => shop.assertEnds(stack, scenario));
     }
 
-    if (release.level >= 4) {
+    if (release.format >= 4) {
       it('ends the orders of a backlog', () => assertBacklogEnds(stack, backlog));
     }
 

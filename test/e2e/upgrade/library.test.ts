@@ -11,7 +11,7 @@ import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { sharedTemporal } from '../../support/temporal.js';
 import { libraryProject, TRIPS } from './library-project.js';
-import { BUILD_TIMEOUT_MS, LIBRARY_RELEASES, releasedBuild } from './released-build.js';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { SCENARIOS, tripsApi } from './staged-trips.js';
 import type { StagedTrip, TripScenario, TripsApi } from './staged-trips.js';
 
@@ -21,7 +21,7 @@ const STORES = {
   'own-support-tables': 'in its own table and support tables, without ever calling migrate',
 };
 
-for (const release of LIBRARY_RELEASES) {
+for (const release of RELEASES.filter(({ format }) => format >= 2)) {
   describe(`a program that moves from the library of ${release.commit} to the current one,`, () => {
     const stores = new Map<string, { api: TripsApi; staged: Map<TripScenario, StagedTrip> }>();
     const cleanUps: (() => Promise<unknown>)[] = [];

@@ -14,7 +14,7 @@ import { until } from '../../support/until.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 
 // The demo ledger cannot capture a part, so this state needs a stack with Stripe.
-for (const release of RELEASES.filter(({ level }) => level >= 5)) {
+for (const release of RELEASES.filter(({ format }) => format >= 5)) {
   describe(`a partial capture that ${release.commit} has stored`, () => {
     let stripe: FakeStripe;
     let stack: RunningStack;

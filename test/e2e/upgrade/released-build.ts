@@ -8,36 +8,28 @@ import { copyInstalled } from '../../support/packages.js';
 import { execute } from '../../support/process.js';
 
 export interface Release {
+  /** The number of its data format. */
+  readonly format: number;
   readonly commit: string;
-  /** The upgrade level of its databases. `upgrade-level.ts` lists the features of each. */
-  readonly level: number;
 }
 
-/** Oldest first. */
-export const ALL_RELEASES: readonly Release[] = [
-  { commit: 'de654b5', level: 1 },
-  { commit: 'dd6131c', level: 2 },
-  { commit: 'e5bd038', level: 3 },
-  { commit: '75c3d551', level: 4 },
-  { commit: 'a194c112', level: 5 },
-  { commit: '6c75c5b1', level: 5 },
-  { commit: '65855552', level: 5 },
-  { commit: 'eeab409f', level: 5 },
-  { commit: '122b6e26', level: 5 },
-  { commit: '269aee90', level: 5 },
-  { commit: '223db671', level: 5 },
-  { commit: 'e829f2b2', level: 5 },
+export const LAST_RELEASE: Release = { format: 8, commit: 'f6cae469' };
+
+/** One release for each data format, oldest first. */
+const FORMATS: readonly Release[] = [
+  { format: 1, commit: 'de654b5' },
+  { format: 2, commit: 'dd6131c' },
+  { format: 3, commit: 'e5bd038' },
+  { format: 4, commit: '75c3d551' },
+  { format: 5, commit: 'a194c112' },
+  { format: 6, commit: '6c75c5b1' },
+  { format: 7, commit: '65855552' },
+  LAST_RELEASE,
 ];
 
-/** The releases that this run upgrades from. CI's tier sets `TEST_RELEASES=newest` unless the variable is set. */
+/** The releases whose data this run opens. CI's tier sets `TEST_RELEASES=ends` unless the variable is set. */
 export const RELEASES =
-  process.env['TEST_RELEASES'] === 'newest' ? ALL_RELEASES.slice(-1) : ALL_RELEASES;
-
-/** The releases that have the library, and the CLI's refund commands. */
-export const LIBRARY_RELEASES = RELEASES.filter(({ level }) => level >= 2);
-
-/** The releases that have `@order-saga/client`. */
-export const CLIENT_RELEASES = RELEASES.filter(({ level }) => level >= 3);
+  process.env['TEST_RELEASES'] === 'ends' ? [FORMATS[0]!, LAST_RELEASE] : FORMATS;
 
 /** For a hook that may have to install and build a release. */
 export const BUILD_TIMEOUT_MS = 900_000;

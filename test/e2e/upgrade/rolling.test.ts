@@ -32,11 +32,11 @@ const MANUAL = { PAYMENT_CAPTURE: 'manual' };
 for (const release of RELEASES) {
   describe(`a rolling upgrade from ${release.commit}`, function () {
     this.timeout(300_000);
-    const hasLevel2 = release.level >= 2;
-    const needsSwitch = release.level < NEWEST_LEVEL;
+    const hasLevel2 = release.format >= 2;
+    const needsSwitch = release.format < NEWEST_LEVEL;
     /** The name of the connection that even an idle API keeps. */
     const oldApi =
-      release.level < 3 ? '"order-saga outcomes"' : `"order-saga api level ${release.level}"`;
+      release.format < 3 ? '"order-saga outcomes"' : `"order-saga api level ${release.format}"`;
     let old: Rig;
     /** The same servers, seen through the processes of the current build. */
     let upgraded: Rig & System;
@@ -121,7 +121,7 @@ for (const release of RELEASES) {
         if (needsSwitch) await assertRejected(new RegExp(`^(?!.*"order-saga worker).*${oldApi}`));
       }));
 
-    if (release.level === 2) {
+    if (release.format === 2) {
       it('switches with --force under an old API, and only then uses the new texts', () =>
         underLoad(old, async () => {
           const api = await start('api', { ...newServices, ...MANUAL });
@@ -151,7 +151,7 @@ for (const release of RELEASES) {
       });
     }
 
-    if (release.level >= 3 && needsSwitch) {
+    if (release.format >= 3 && needsSwitch) {
       it('switches without a changed setting', () =>
         underLoad(upgraded, async () => {
           await assertSwitches();
@@ -218,7 +218,7 @@ for (const release of RELEASES) {
 
     async function assertRejected(message: RegExp): Promise<void> {
       const { exitCode, err } = await cli('upgrade');
-      assert.deepEqual([exitCode, await levelOf(old.ordersPool)], [3, release.level]);
+      assert.deepEqual([exitCode, await levelOf(old.ordersPool)], [3, release.format]);
       assert.match(err, message);
     }
 
@@ -233,7 +233,7 @@ for (const release of RELEASES) {
   });
 }
 
-/** An API of 0.1.0 shows a stored resolve whole. From level 4, that includes its internal `terms`. */
+/** An API of 0.1.0 shows a stored resolve whole. From format 4, that includes its internal `terms`. */
 function ignoringTerms(rig: Rig): Rig {
   const withoutTerms = (name: string, value: unknown) => (name === 'terms' ? undefined : value);
   return {

@@ -5,8 +5,8 @@ import type { Release } from './released-build.js';
 /** An order that the released build creates, and how it must end after the upgrade. */
 export interface Scenario {
   readonly name: string;
-  /** The lowest level of a release that can create it. Default 1. */
-  readonly level?: number;
+  /** The oldest format that can create it. Default 1. */
+  readonly format?: number;
   readonly body: object;
   /** Whether it is placed with PAYMENT_CAPTURE=manual. */
   readonly isHold?: true;
@@ -46,9 +46,9 @@ const SETTINGS = {
 };
 
 /** The settings of a deployment that uses all features of its release. They do not change in the upgrade. */
-export const settingsOf = ({ level }: Release): Record<string, string> => ({
+export const settingsOf = ({ format }: Release): Record<string, string> => ({
   ...SETTINGS,
-  ...(level >= 3 && { PAYMENT_EXTRA_CAPABILITIES: 'changes', INVENTORY_CAPABILITIES: 'returns' }),
+  ...(format >= 3 && { PAYMENT_EXTRA_CAPABILITIES: 'changes', INVENTORY_CAPABILITIES: 'returns' }),
 });
 
 export const lacksChanges = (release: Release): boolean =>
@@ -71,7 +71,7 @@ const CAPTURED = { ...CONFIRMED, ledgers: ['authorize', 'charge', 'reserve'] };
 const VOIDED = { ...REFUNDED, ledgers: ['authorize', 'void'] };
 
 export const scenariosOf = (release: Release): readonly Scenario[] =>
-  SCENARIOS.filter(({ level = 1 }) => level <= release.level);
+  SCENARIOS.filter(({ format = 1 }) => format <= release.format);
 
 const SCENARIOS: readonly Scenario[] = [
   { name: 'confirmed', body: ORDER, status: 'confirmed', end: CONFIRMED },
@@ -137,7 +137,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'in needs_attention after two retries, and is then resolved',
-    level: 2,
+    format: 2,
     body: SOLD_OUT,
     faults: [REJECTED_REFUND],
     status: 'needs_attention',
@@ -147,7 +147,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'mid-charge, with a description',
-    level: 3,
+    format: 3,
     body: { ...ORDER, description: 'Two books' },
     faults: [{ operation: 'charge', fault: 'drop-after' }],
     status: 'processing',
@@ -161,7 +161,7 @@ const SCENARIOS: readonly Scenario[] = [
     ] as const
   ).map(([customerAction, end]) => ({
     name: `waiting for a customer who then ${customerAction}s`,
-    level: 2,
+    format: 2,
     body: { ...ORDER, ...PENDING },
     customerAction,
     status: 'processing',
@@ -194,5 +194,5 @@ const SCENARIOS: readonly Scenario[] = [
         end: VOIDED,
       },
     ] as const
-  ).map((scenario) => ({ ...scenario, level: 2, isHold: true as const })),
+  ).map((scenario) => ({ ...scenario, format: 2, isHold: true as const })),
 ];

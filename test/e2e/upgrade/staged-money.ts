@@ -1,4 +1,4 @@
-/** What level 3 and later can leave behind: money that has changed at the provider, resolves, and returns of single units. */
+/** What format 3 and later can leave behind: money that has changed at the provider, resolves, and returns of single units. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
@@ -18,10 +18,10 @@ interface Phase {
 
 export interface MoneyScenario {
   readonly name: string;
-  /** The lowest level of a release that can create it. Default 3. */
-  readonly level?: number;
-  /** The highest such level. From level 4, a resolve has terms, and counts in another way. */
-  readonly lastLevel?: number;
+  /** The oldest format that can create it. Default 3. */
+  readonly format?: number;
+  /** The newest such format. From format 4, a resolve has terms, and counts in another way. */
+  readonly lastFormat?: number;
   readonly body: object;
   readonly beforeUpgrade: Phase;
   readonly afterUpgrade: Phase;
@@ -123,7 +123,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'a resolved refund whose refund from the dashboard then fails',
-    lastLevel: 3,
+    lastFormat: 3,
     body: ORDER,
     beforeUpgrade: {
       act: async (system, orderId) => {
@@ -145,7 +145,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'kept money that an operator has settled',
-    lastLevel: 3,
+    lastFormat: 3,
     body: SOLD_OUT,
     beforeUpgrade: {
       act: async (system, orderId) => {
@@ -163,7 +163,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'a resolve with terms, whose refund from the dashboard then fails',
-    level: 4,
+    format: 4,
     body: ORDER,
     beforeUpgrade: {
       act: async (system, orderId) => {
@@ -180,7 +180,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'a stuck refund that was paid outside the provider',
-    level: 4,
+    format: 4,
     body: ORDER,
     beforeUpgrade: {
       act: (system, orderId) => resolveStuckRefund(system, orderId, PAID_OUTSIDE),
@@ -191,7 +191,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'kept money that was paid outside the provider',
-    level: 4,
+    format: 4,
     body: SOLD_OUT,
     beforeUpgrade: {
       act: async (system, orderId) => {
@@ -229,7 +229,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
 
 export const moneyScenariosOf = (release: Release): readonly MoneyScenario[] =>
   SCENARIOS.filter(
-    ({ level = 3, lastLevel = Infinity }) => level <= release.level && release.level <= lastLevel,
+    ({ format = 3, lastFormat = Infinity }) => format <= release.format && release.format <= lastFormat,
   );
 
 export async function stageMoney(system: System, release: Release): Promise<StagedMoney> {

@@ -22,8 +22,8 @@ export interface StagedOrder extends Placed {
   readonly response: WireResponse | undefined;
   /** What operators did before the upgrade. */
   readonly audit: Audit;
-  /** The upgrade level that it began on. */
-  readonly level: number;
+  /** The format that it began in. */
+  readonly format: number;
 }
 
 export type StagedOrders = ReadonlyMap<Scenario, StagedOrder>;
@@ -69,7 +69,7 @@ export async function stageOrders(
       : [];
     const isOpen = faults.length > 0 || customerAction !== undefined;
     const response = isOpen ? undefined : await resend(system, order, 'wait=60');
-    staged.set(scenario, { ...order, response, audit, level: release.level });
+    staged.set(scenario, { ...order, response, audit, format: release.format });
   }
   return staged;
 }
@@ -121,10 +121,10 @@ export async function assertEndsCorrectly(
   const ledgers = await ledgersOf(system, orderId);
   assert.deepEqual({ httpStatus: replay.status, reason, ledgers }, end);
   assert.deepEqual({ ...body, userId, amount }, body);
-  // An order keeps the texts of the level that it began on, also with a hold.
+  // An order keeps the texts of the format that it began in, also with a hold.
   if (reason === 'out-of-stock') {
     const saysRefunded = String(replay.json['detail']).includes('was refunded');
-    assert.equal(saysRefunded, !isHold || order.level < 3, replay.text);
+    assert.equal(saysRefunded, !isHold || order.format < 3, replay.text);
   }
 }
 

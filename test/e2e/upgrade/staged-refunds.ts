@@ -74,8 +74,8 @@ const SCENARIOS: readonly RefundScenario[] = [
   },
 ];
 
-export const refundScenariosOf = ({ level }: Release): readonly RefundScenario[] =>
-  level >= 2 ? SCENARIOS : [];
+export const refundScenariosOf = ({ format }: Release): readonly RefundScenario[] =>
+  format >= 2 ? SCENARIOS : [];
 
 /** Sends the one refund request of an order, or repeats it. */
 export const requestRefund = (

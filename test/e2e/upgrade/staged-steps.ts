@@ -1,4 +1,4 @@
-/** What level 4 and later can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
+/** What format 4 and later can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
 import assert from 'node:assert/strict';
 import { startShopServices } from '../../../hammer/shop-services.js';
 import type { Behavior, ShopCall } from '../../../hammer/shop-services.js';
@@ -18,8 +18,8 @@ type Behaviors = Readonly<Record<string, Behavior>>;
 
 export interface StepScenario {
   readonly name: string;
-  /** The lowest level of a release that can create it. Default 4. */
-  readonly level?: number;
+  /** The oldest format that can create it. Default 4. */
+  readonly format?: number;
   readonly beforeUpgrade: Behaviors;
   /** Whether the step `custom#points` is in the state in which the upgrade finds it. */
   readonly isStaged: (
@@ -113,7 +113,7 @@ const SCENARIOS: readonly StepScenario[] = [
   },
   {
     name: 'refunded after the head start of a failing compensation',
-    level: 5,
+    format: 5,
     beforeUpgrade: { label: 'rejects', 'compensate points': 'fails' },
     isStaged: ({ compensationState }, { steps }) =>
       compensationState === 'running' &&
@@ -124,7 +124,7 @@ const SCENARIOS: readonly StepScenario[] = [
   },
   {
     name: 'waiting in an overflow queue',
-    level: 5,
+    format: 5,
     beforeUpgrade: { points: 'limits' },
     isStaged: async ({ state }, { sagaId }, { temporal }) =>
       state === 'running' &&
@@ -139,7 +139,7 @@ const SCENARIOS: readonly StepScenario[] = [
 ];
 
 export const stepScenariosOf = (release: Release): readonly StepScenario[] =>
-  SCENARIOS.filter(({ level = 4 }) => level <= release.level);
+  SCENARIOS.filter(({ format = 4 }) => format <= release.format);
 
 export type Shop = Awaited<ReturnType<typeof startShop>>;
 

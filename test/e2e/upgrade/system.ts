@@ -6,7 +6,7 @@ export type System = Pick<
   RunningStack,
   'post' | 'get' | 'send' | 'payment' | 'inventory' | 'temporal'
 > & {
-  /** True for the current build from level 4, if the settings lack the capability `changes`. */
+  /** True for the current build from format 4, if the settings lack the capability `changes`. */
   readonly showsPaymentUnread?: boolean;
 };
 

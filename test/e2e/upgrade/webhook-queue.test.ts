@@ -21,7 +21,7 @@ interface Stores {
 
 const TENANT = 'acme';
 
-for (const release of RELEASES.filter(({ level }) => level === 2)) {
+for (const release of RELEASES.filter(({ format }) => format === 2)) {
   describe(`the webhook queue of ${release.commit}`, () => {
     let database: TestDatabase;
     let released: Stores;
