@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Evidence, RefundEvidence } from '../../src/cli/explain/evidence.js';
+import type { Evidence, RefundEvidence } from '../../src/cli/evidence/evidence.js';
 import { evidenceLines } from '../../src/cli/explain/show.js';
 import { orderLines } from '../../src/cli/orders/order-text.js';
 import { refundLines, retryRefundHints } from '../../src/cli/orders/refund-text.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
-import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
-import type { Evidence } from '../../src/cli/explain/evidence.js';
+import { contradictionsIn } from '../../src/cli/evidence/contradictions.js';
+import type { Evidence } from '../../src/cli/evidence/evidence.js';
 import { anOrder } from '../support/orders.js';
 import {
   AT,

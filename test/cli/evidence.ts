@@ -3,7 +3,7 @@ import { moneyOf } from '../../src/domain/order-money.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
 import type { SagaOutcome } from '../../src/saga/common/index.js';
-import type { Evidence, LedgerEntry } from '../../src/cli/explain/evidence.js';
+import type { Evidence, LedgerEntry } from '../../src/cli/evidence/evidence.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { unpaidResolves } from '../../src/cli/audit/unpaid-resolves.js';
-import { contradictionsIn } from '../../src/cli/explain/contradictions.js';
+import { contradictionsIn } from '../../src/cli/evidence/contradictions.js';
 import type {
   Evidence,
   LedgerEntry,
   RefundEvidence,
   ReportedRefund,
-} from '../../src/cli/explain/evidence.js';
+} from '../../src/cli/evidence/evidence.js';
 import type { PaymentView } from '../../src/domain/payment-contract.js';
 import { responseOf } from '../../src/orders/responses.js';
 import { pendingSteps } from '../../src/saga/common/index.js';

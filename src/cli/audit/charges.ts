@@ -1,6 +1,6 @@
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { chargeEvidenceOf, chargePath } from '../explain/charge.js';
-import type { ChargeEvidence } from '../explain/evidence.js';
+import { chargeEvidenceOf, chargePath } from '../evidence/charge.js';
+import type { ChargeEvidence } from '../evidence/evidence.js';
 import { parsedFrom } from '../read-from.js';
 import { DEFAULT_RATE } from './options.js';
 import { FailedRead } from './retrying-reader.js';

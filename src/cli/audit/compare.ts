@@ -5,14 +5,14 @@ import { formatMoney } from '../../domain/money.js';
 import { amountsOfView } from '../../domain/provider-amounts.js';
 import { detailsOf } from '../../orders/steps.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../explain/contradictions.js';
-import { amountsOfLedger, ledgerOf, totalOf } from '../explain/evidence.js';
+import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../evidence/contradictions.js';
+import { amountsOfLedger, ledgerOf, totalOf } from '../evidence/evidence.js';
 import type {
   BundledStep,
   ChargeEvidence,
   Evidence,
   ServiceEvidence,
-} from '../explain/evidence.js';
+} from '../evidence/evidence.js';
 import { parsedFrom } from '../read-from.js';
 import type { ReadCharge } from './charges.js';
 import { findingFor } from './finding.js';

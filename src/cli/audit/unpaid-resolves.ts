@@ -2,8 +2,8 @@ import { formatMoney } from '../../domain/money.js';
 import type { Amounts } from '../../domain/provider-amounts.js';
 import { unpaidResolvesOf, wasDisputed } from '../../domain/unpaid-resolves.js';
 import { toOwnRefund } from '../../orders/store/refund-rows.js';
-import type { Evidence } from '../explain/evidence.js';
-import { ASK, currentRecord } from '../explain/return-contradictions.js';
+import type { Evidence } from '../evidence/evidence.js';
+import { ASK, currentRecord } from '../evidence/return-contradictions.js';
 
 /** Describes the resolves through the provider that nobody has paid there. */
 export function unpaidResolves(evidence: Evidence, atProvider: Amounts): string[] {

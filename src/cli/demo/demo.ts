@@ -4,7 +4,7 @@ import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { countsInWords } from '../explain/counts.js';
+import { countsInWords } from '../evidence/counts.js';
 import type { Terminal } from '../terminal.js';
 import { SCENARIOS } from './scenarios.js';
 import { createSession } from './session.js';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { slugOf } from '../../client/errors.js';
 import type { ApiResponse } from '../../client/index.js';
-import type { RecordedCall } from '../explain/evidence.js';
+import type { RecordedCall } from '../evidence/evidence.js';
 import { table } from '../terminal.js';
 import { until } from './stack.js';
 import type { DemoSession } from './session.js';

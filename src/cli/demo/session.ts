@@ -3,13 +3,13 @@ import type { ServiceCall } from '../../platform/downstream/client.js';
 import { OrderSaga } from '../../client/index.js';
 import type { ApiResponse, Order } from '../../client/index.js';
 import { isFinal } from '../../saga/model/index.js';
-import { countsInWords, countsOf } from '../explain/counts.js';
-import type { Counts } from '../explain/counts.js';
-import type { Evidence, RecordedCall } from '../explain/evidence.js';
-import { investigate } from '../explain/explain.js';
-import { ledgerLines } from '../explain/show.js';
 import { credentialOf } from '../deployment.js';
 import type { Caller } from '../deployment.js';
+import { countsInWords, countsOf } from '../evidence/counts.js';
+import type { Counts } from '../evidence/counts.js';
+import type { Evidence, RecordedCall } from '../evidence/evidence.js';
+import { investigate } from '../evidence/investigate.js';
+import { ledgerLines } from '../evidence/ledger-lines.js';
 import { callForJson } from '../service-json.js';
 import type { Terminal } from '../terminal.js';
 import { until } from './stack.js';
@@ -93,7 +93,7 @@ export function createSession(stack: DemoStack, { out, paint }: Terminal) {
     send: (path, body) =>
       (path.includes('/undo/') ? operator : tenant).rawRequest(path, { method: 'POST', body }),
     checkLedgers: async (orderId, expected) => {
-      const { evidence, contradictions } = await investigate(deployment, orderId, {});
+      const { evidence, contradictions } = await investigate(deployment, orderId);
       for (const name of SERVICES) {
         for (const line of ledgerLines(evidence[name].ledger, name)) say(line);
       }

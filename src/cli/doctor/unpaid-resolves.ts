@@ -8,7 +8,7 @@ import { toOwnRefund } from '../../orders/store/refund-rows.js';
 import { createRefundStore } from '../../orders/store/refunds.js';
 import { limitsOf } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
-import { amountsOfLedger, readLedger } from '../explain/evidence.js';
+import { amountsOfLedger, readLedger } from '../evidence/evidence.js';
 import { check, ok, warn } from './check.js';
 import type { Check } from './check.js';
 import { readOrders } from './orders-database.js';

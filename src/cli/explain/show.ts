@@ -14,6 +14,16 @@ import { refundStatusOf } from '../../orders/store/refund-rows.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
 import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
+import type {
+  BundledStep,
+  Evidence,
+  RecordedCall,
+  RefundEvidence,
+  ServiceEvidence,
+  WorkflowEvidence,
+} from '../evidence/evidence.js';
+import { ledgerLines } from '../evidence/ledger-lines.js';
+import { refundStep } from '../evidence/refund-contradictions.js';
 import {
   compensationAdvice,
   detailLines,
@@ -28,16 +38,6 @@ import {
 } from '../orders/refund-text.js';
 import { indented, plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
-import type {
-  BundledStep,
-  Evidence,
-  LedgerEntry,
-  RecordedCall,
-  RefundEvidence,
-  ServiceEvidence,
-  WorkflowEvidence,
-} from './evidence.js';
-import { refundStep } from './refund-contradictions.js';
 
 /** An order's records as text, from the idempotency record to the refunds. */
 export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {
@@ -234,22 +234,6 @@ function refundLines(
     `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,
     ...indented(details.map(plain)),
   ];
-}
-
-/** Ledger entries as `explain` and `demo` show them. */
-export function ledgerLines(ledger: readonly LedgerEntry[], label = 'ledger'): readonly string[] {
-  if (ledger.length === 0) return [`${label}: no entries`];
-  return table(
-    ledger.map((line) => [`${label}:`, line.kind, line.key, sizeOf(line), line.createdAt ?? '-']),
-  );
-}
-
-function sizeOf({ amount, currency, items }: LedgerEntry): string {
-  if (items !== undefined)
-    return items.map(({ sku, quantity }) => `${quantity} × ${sku}`).join(', ') || '-';
-  return amount === undefined || currency === undefined || currency === null
-    ? '-'
-    : money(amount, currency);
 }
 
 function callsInWords({ calls }: ServiceEvidence, key: string): string {

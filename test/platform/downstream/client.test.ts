@@ -8,7 +8,7 @@ import { callService } from '../../../src/platform/downstream/client.js';
 import { summaryOf } from '../../../src/platform/downstream/meaning.js';
 import type { ServiceResponse } from '../../../src/platform/downstream/response.js';
 import { httpChecks } from '../../../src/cli/doctor/api-checks.js';
-import { readService } from '../../../src/cli/explain/evidence.js';
+import { readService } from '../../../src/cli/evidence/evidence.js';
 import { requestOf, serviceToCheck } from '../../../src/cli/conformance/request.js';
 import { startServer } from '../../support/local-server.js';
 import type { LocalServer } from '../../support/local-server.js';
