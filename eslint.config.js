@@ -101,6 +101,21 @@ const typesOnly = (files, regex, message) => ({
   },
 });
 
+/** Bans all imports that match a pattern. */
+const banned = (files, regex, message, ignores = []) => ({
+  files,
+  ignores,
+  rules: {
+    '@typescript-eslint/no-restricted-imports': ['error', { patterns: [{ regex, message }] }],
+  },
+});
+
+/** What the hammer may import from `test/support`. These files use nothing of the product. */
+const HAMMER_HELPERS =
+  'cleanup|delete-workflow|downstream|fake-stripe|local-server|process-table|random|replay-server|send|shop-services|tcp-proxy|token-bucket|until';
+
+const SHARES_NO_CODE = 'The hammer judges the product from outside and shares no code with it.';
+
 const LITERAL_SPREAD = {
   selector: ':matches(SpreadElement, JSXSpreadAttribute) > ObjectExpression',
   message: 'Write the fields out. The compiler does not check a spread for unknown fields.',
@@ -173,23 +188,24 @@ export default tseslint.config(
     '^node:|/(api|orders|platform|webhooks)/|/saga/(?!model/)|/keep-doing',
     'This code runs in a browser, and reaches the API over HTTP.',
   ),
-  {
-    // Not even types: a type that is wrong in both would hide a bug.
-    files: ['hammer/**'],
-    rules: {
-      '@typescript-eslint/no-restricted-imports': [
-        'error',
-        {
-          patterns: [
-            {
-              regex: '/(src|scripts|test|bench|dist)/',
-              message: 'The hammer judges the product from outside and shares no code with it.',
-            },
-          ],
-        },
-      ],
-    },
-  },
+  banned(
+    ['test/**', 'bench/**'],
+    '/hammer/',
+    'Shared helpers belong in test/support.',
+    // The tests of the hammer itself.
+    ['test/repo/hammer/**'],
+  ),
+  // Not even types: a type that is wrong in both would hide a bug.
+  banned(
+    ['hammer/**'],
+    `/(src|scripts|bench|dist)/|/test/(?!support/(${HAMMER_HELPERS})[./])`,
+    SHARES_NO_CODE,
+  ),
+  banned(
+    [`test/support/@(${HAMMER_HELPERS}){.ts,/*.ts}`],
+    '/(src|scripts|bench|dist|hammer)/',
+    SHARES_NO_CODE,
+  ),
   { ignores: ['src/*/legacy/**'], rules: { 'no-restricted-syntax': ['error', LITERAL_SPREAD] } },
   {
     // In these tests a response can come before its workflow has closed.
@@ -207,7 +223,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['test/**', 'hammer/fake-stripe/**'],
+    files: ['test/**'],
     rules: { '@typescript-eslint/no-non-null-assertion': 'off' },
   },
 );

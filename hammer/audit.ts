@@ -11,7 +11,7 @@ import { readOrder } from './operator.js';
 import type { Product } from './product.js';
 import type { Receiver } from './receiver.js';
 import { readRefunds } from './refund-operator.js';
-import { tryUntil } from './until.js';
+import { tryUntil } from '../test/support/until.js';
 
 /** The change feed is read every few seconds, and a delivery whose worker died waits for 30 s. */
 const TIMEOUT_MS = 120_000;

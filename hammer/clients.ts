@@ -3,17 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { orderIdOf } from './checks/facts.js';
 import { actAsCustomer } from './customer.js';
 import type { EndedOrder } from './faults/aftermath.js';
-import type { Sending, Sent, Wire } from './http.js';
+import type { Sending, Sent, Wire } from '../test/support/send.js';
 import type { Recorder } from './journal.js';
 import { holdBack } from './pace.js';
 import type { Delivery, OrderBody, PlannedOrder, Tenant } from './plan.js';
 import type { Product } from './product.js';
-import { createRandom } from './random.js';
+import { createRandom } from '../test/support/random.js';
 import { createRefundClients } from './refund-clients.js';
 import type { RefundClients } from './refund-clients.js';
 import { createSender } from './sender.js';
 import type { SendRecorded } from './sender.js';
-import { pause } from './until.js';
+import { pause } from './pause.js';
 
 /** An order as its client knows it. */
 export interface ClientOrder {

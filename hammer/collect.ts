@@ -1,7 +1,7 @@
 import type { Clients } from './clients.js';
-import { AS_WORKER } from './downstream.js';
-import { ask, send } from './http.js';
-import type { Wire } from './http.js';
+import { AS_WORKER } from '../test/support/downstream.js';
+import { ask, send } from '../test/support/send.js';
+import type { Wire } from '../test/support/send.js';
 import type {
   Entry,
   InventoryLine,
@@ -16,7 +16,7 @@ import type {
 import { SKUS, TENANTS } from './plan.js';
 import type { Tenant } from './plan.js';
 import type { Product } from './product.js';
-import { until } from './until.js';
+import { until } from '../test/support/until.js';
 
 /** The most entries that a ledger returns. A 20-minute run creates about 10,000. */
 const MAX_LINES = 100_000;

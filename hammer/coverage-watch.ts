@@ -6,16 +6,16 @@ import type { Client } from '@temporalio/client';
 import { AUDIT_DIFFERENCES, missingInRun } from './checks/coverage.js';
 import { MONEY_KEPT } from './checks/facts.js';
 import type { ClientOrder, Clients } from './clients.js';
-import { AS_WORKER } from './downstream.js';
-import type { FaultControl } from './downstream.js';
+import { AS_WORKER } from '../test/support/downstream.js';
+import type { FaultControl } from '../test/support/downstream.js';
 import { WORKFLOW_TYPES } from './faults/workflows.js';
-import { ask } from './http.js';
+import { ask } from '../test/support/send.js';
 import type { Entry, InventoryLine, Journal, OrderDocument, PaymentLine } from './journal.js';
 import type { RefundDocument } from './journal.js';
 import type { Operator } from './operator.js';
 import type { Product } from './product.js';
 import { readRefunds } from './refund-operator.js';
-import { pause } from './until.js';
+import { pause } from './pause.js';
 
 /** A snapshot reads every order, which takes CPU from the product. */
 const INTERVAL_MS = 5_000;

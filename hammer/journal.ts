@@ -1,6 +1,7 @@
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
-import type { ReplayFailure } from './replay.js';
+import type { ReplayFailure } from '../test/support/replay-server.js';
+import type { StepLine } from '../test/support/shop-services.js';
 
 /** The kinds of request. `by-hand` is an operator's direct call to a service. */
 type RequestKind =
@@ -81,13 +82,6 @@ export interface InventoryLine {
   readonly orderId: string;
   readonly items: Units;
   readonly createdAt: string;
-}
-
-/** An entry in the records of the shop's own check and steps. */
-export interface StepLine {
-  readonly kind: 'done' | 'rejected' | 'compensated' | 'voided';
-  readonly name: string;
-  readonly orderId: string;
 }
 
 /** What can happen to an order while one of its steps is in review. `404` is the response to a poll. */

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { byHandKeyOf, MONEY_KEPT, OUTSIDE } from './checks/facts.js';
 import type { Clients } from './clients.js';
-import { AS_WORKER } from './downstream.js';
-import { ask } from './http.js';
-import type { Sending } from './http.js';
+import { AS_WORKER } from '../test/support/downstream.js';
+import { ask } from '../test/support/send.js';
+import type { Sending } from '../test/support/send.js';
 import type { OrderDocument } from './journal.js';
 import type { Product } from './product.js';
-import { createRandom } from './random.js';
+import { createRandom } from '../test/support/random.js';
 import { helpStuckRefunds } from './refund-operator.js';
 
 /** Limits the operator's reads. Few orders need an operator, and the product has other work. */

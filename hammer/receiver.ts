@@ -3,13 +3,13 @@ import { Webhook } from 'standardwebhooks';
 import { MONEY_KEPT, orderIdOf } from './checks/facts.js';
 import { FINAL_EVENT, nameOf } from './checks/webhooks.js';
 import type { Clients } from './clients.js';
-import { ask } from './http.js';
+import { ask } from '../test/support/send.js';
 import type { OrderDocument, Recorder, RefundDocument } from './journal.js';
-import { serveOnLoopback } from './loopback.js';
+import { serveOnLoopback } from '../test/support/local-server.js';
 import { TENANTS } from './plan.js';
 import type { Product } from './product.js';
-import { createRandom } from './random.js';
-import { tryUntil } from './until.js';
+import { createRandom } from '../test/support/random.js';
+import { tryUntil } from '../test/support/until.js';
 
 const FAILURE_RATE = 0.1;
 

@@ -1,15 +1,16 @@
 import { OUTSIDE, problemOf, refundIdOf } from './checks/facts.js';
-import { AS_WORKER } from './downstream.js';
-import { send } from './http.js';
-import type { Wire } from './http.js';
+import { AS_WORKER } from '../test/support/downstream.js';
+import { send } from '../test/support/send.js';
+import type { Wire } from '../test/support/send.js';
 import type { Units } from './journal.js';
 import type { PlannedRefund } from './plan-payments.js';
 import { SKUS, SLOW_REFUND_METHOD } from './plan.js';
 import type { PlannedOrder } from './plan.js';
 import type { Product } from './product.js';
-import { createRandom } from './random.js';
+import { createRandom } from '../test/support/random.js';
 import type { SendRecorded } from './sender.js';
-import { tryUntil, pause } from './until.js';
+import { pause } from './pause.js';
+import { tryUntil } from '../test/support/until.js';
 
 /** One idempotency key of a refund, as its client knows it. */
 export interface RefundKey {

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { AS_WORKER } from './downstream.js';
-import { ask } from './http.js';
+import { AS_WORKER } from '../test/support/downstream.js';
+import { ask } from '../test/support/send.js';
 import type { InventoryLine, RefundDocument } from './journal.js';
 import type { Product } from './product.js';
-import type { Random } from './random.js';
+import type { Random } from '../test/support/random.js';
 import type { SendRecorded } from './sender.js';
 
 /** A list of refunds as an operator reads it. Undefined if no API responds. */

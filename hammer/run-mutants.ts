@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command, Option } from 'commander';
-import { cleanUpAtExit, temporaryFolder } from './cleanup.js';
+import { cleanUpAtExit, temporaryFolder } from '../test/support/cleanup.js';
 import { copyProduct, withMutant } from './mutants/copy.js';
 import { judgeByHammer, judgeByTests, passingTests } from './mutants/judges.js';
 import type { Mutant } from './mutants/mutant.js';

@@ -1,5 +1,5 @@
-import { send } from './http.js';
-import type { Sending, Sent } from './http.js';
+import { send } from '../test/support/send.js';
+import type { Sending, Sent } from '../test/support/send.js';
 import type { Invoke, Recorder } from './journal.js';
 
 export type SendRecorded = (

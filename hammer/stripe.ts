@@ -1,12 +1,12 @@
 /** Stripe's side of a run: the fake with its random faults, an unreliable path for its events, a bank, and the aftermath. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOfRefund } from './checks/facts.js';
-import { FAULTS } from './fake-stripe/faults.js';
-import { startFakeStripe } from './fake-stripe/server.js';
+import { FAULTS } from '../test/support/fake-stripe/faults.js';
+import { startFakeStripe } from '../test/support/fake-stripe/server.js';
 import { createAftermath } from './faults/aftermath.js';
 import type { EndedOrder } from './faults/aftermath.js';
-import { serveOnLoopback } from './loopback.js';
-import { createRandom } from './random.js';
+import { serveOnLoopback } from '../test/support/local-server.js';
+import { createRandom } from '../test/support/random.js';
 import type { SendRecorded } from './sender.js';
 import { changesOf, ledgerOf, openPaymentsOf } from './stripe-records.js';
 import type { StripeRecords } from './stripe-records.js';

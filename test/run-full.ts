@@ -1,7 +1,7 @@
 /** `npm run test:full`: runs every check and suite in turn, on a random seed unless TEST_SEED is set. */
 import { join } from 'node:path';
 import { concurrently } from 'concurrently';
-import { cleanUpAtExit, temporaryFolder } from '../hammer/cleanup.js';
+import { cleanUpAtExit, temporaryFolder } from './support/cleanup.js';
 
 const SCRIPTS = [
   'check',

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import pLimit from 'p-limit';
-import { cleanUpAtExit } from '../hammer/cleanup.js';
+import { cleanUpAtExit } from './support/cleanup.js';
 import { groupsOf, runsAlone } from './suites.js';
 import { built, MOCHA, ROOT } from './support/build.js';
 import { startProcess } from './support/process.js';

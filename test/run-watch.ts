@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cleanUpAtExit } from '../hammer/cleanup.js';
+import { cleanUpAtExit } from './support/cleanup.js';
 import { buildProduct } from '../scripts/build-product.js';
 import { buildFailure, runOnEdits } from '../scripts/watch.js';
 import { MOCHA } from './support/build.js';

@@ -1,7 +1,7 @@
 /** Steady orders against 429s that slowing down cannot cure. */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError } from '../../hammer/fake-stripe/account.js';
+import { ApiError } from '../../test/support/fake-stripe/account.js';
 import { placeAll } from '../burst/measure.js';
 import { percentile, post } from '../load.js';
 import type { OrderRequest, Target } from '../load.js';

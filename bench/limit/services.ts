@@ -1,9 +1,9 @@
 /** The services that limit calls: a fake Stripe, and a shop's own check or step. */
-import type { RateLimit } from '../../hammer/fake-stripe/faults.js';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
-import { serveOnLoopback } from '../../hammer/loopback.js';
-import { tokenBucket } from '../../hammer/token-bucket.js';
+import type { RateLimit } from '../../test/support/fake-stripe/faults.js';
+import { startFakeStripe } from '../../test/support/fake-stripe/server.js';
+import type { FakeStripe } from '../../test/support/fake-stripe/server.js';
+import { serveOnLoopback } from '../../test/support/local-server.js';
+import { tokenBucket } from '../../test/support/token-bucket.js';
 import type { SystemContext } from '../systems/system.js';
 
 const STRIPE_LATENCY_MS = 100;

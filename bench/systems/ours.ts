@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError } from 'commander';
-import { openProxy } from '../../hammer/faults/tcp-proxy.js';
+import { openProxy } from '../../test/support/tcp-proxy.js';
 import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.js';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { readStack } from '../../src/launcher/stack-file.js';

@@ -1,5 +1,5 @@
 import type { ClientOrder } from '../clients.js';
-import type { SeenCall } from '../downstream.js';
+import type { SeenCall } from '../../test/support/downstream.js';
 import { LANES } from '../faults/faults.js';
 import { WORKFLOW_TYPES } from '../faults/workflows.js';
 import type { Entry, Journal, OrderDocument } from '../journal.js';

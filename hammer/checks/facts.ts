@@ -1,3 +1,4 @@
+import type { StepLine } from '../../test/support/shop-services.js';
 import type {
   AuditRun,
   ResponseEntry,
@@ -11,11 +12,10 @@ import type {
   ReceivedEvent,
   RefundDocument,
   ReviewEntry,
-  StepLine,
   Stock,
   Timed,
 } from '../journal.js';
-import type { ReplayFailure } from '../replay.js';
+import type { ReplayFailure } from '../../test/support/replay-server.js';
 
 /** The key prefix of a refund that was made directly at the provider. */
 export const OUTSIDE = 'outside:';

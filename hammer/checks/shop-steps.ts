@@ -1,5 +1,6 @@
 import { REVIEW_EVENTS } from '../journal.js';
-import type { Journal, StepLine } from '../journal.js';
+import type { StepLine } from '../../test/support/shop-services.js';
+import type { Journal } from '../journal.js';
 import { factsOf, groupBy } from './facts.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';

@@ -1,8 +1,8 @@
 /** What happens at Stripe after an order has ended: refunds in the Dashboard, disputes, and refunds that fail late. */
 import { OUTSIDE } from '../checks/facts.js';
-import type { Account } from '../fake-stripe/account.js';
-import type { DisputeStatus } from '../fake-stripe/disputes.js';
-import type { Random } from '../random.js';
+import type { Account } from '../../test/support/fake-stripe/account.js';
+import type { DisputeStatus } from '../../test/support/fake-stripe/disputes.js';
+import type { Random } from '../../test/support/random.js';
 
 /** No status recurs, so each one must send an event of its own. */
 const NEXT_STATUSES: Partial<Record<DisputeStatus, readonly [DisputeStatus, ...DisputeStatus[]]>> =

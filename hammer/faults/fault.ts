@@ -1,8 +1,8 @@
 import type { Client } from '@temporalio/client';
 import type { Clients } from '../clients.js';
-import type { FaultControl } from '../downstream.js';
+import type { FaultControl } from '../../test/support/downstream.js';
 import type { Product } from '../product.js';
-import type { Random } from '../random.js';
+import type { Random } from '../../test/support/random.js';
 
 /** Everything that a fault can act on. */
 export interface FaultContext {

@@ -1,12 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Operation, SeenCall, ServiceFault } from '../downstream.js';
+import type { Operation, SeenCall, ServiceFault } from '../../test/support/downstream.js';
 import { readOrder } from '../operator.js';
 import type { LinkName, Role } from '../product.js';
-import { tryUntil } from '../until.js';
+import { tryUntil } from '../../test/support/until.js';
 import type { FaultContext, PlannedFault } from './fault.js';
 import { REFUND_FAULTS } from './refund-faults.js';
-import type { Disturbance } from './tcp-proxy.js';
-import { deleteWorkflow, hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
+import type { Disturbance } from '../../test/support/tcp-proxy.js';
+import { deleteWorkflow } from '../../test/support/delete-workflow.js';
+import { hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
 
 export type LaneName = keyof typeof LANES;
 

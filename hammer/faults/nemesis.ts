@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Recorder } from '../journal.js';
-import { createRandom } from '../random.js';
-import type { Random } from '../random.js';
-import { tryUntil } from '../until.js';
+import { createRandom } from '../../test/support/random.js';
+import type { Random } from '../../test/support/random.js';
+import { tryUntil } from '../../test/support/until.js';
 import type { FaultContext, PlannedFault } from './fault.js';
 import { LANES } from './faults.js';
 import type { LaneName } from './faults.js';

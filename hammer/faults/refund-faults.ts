@@ -1,9 +1,9 @@
 /** Faults for the workflows of refunds and webhook deliveries. */
 import type { WorkflowHandle } from '@temporalio/client';
-import type { ServiceFault } from '../downstream.js';
+import type { ServiceFault } from '../../test/support/downstream.js';
 import type { RefundKey } from '../refund-clients.js';
 import { readRefunds } from '../refund-operator.js';
-import { tryUntil, until } from '../until.js';
+import { tryUntil, until } from '../../test/support/until.js';
 import type { FaultContext, PlannedFault } from './fault.js';
 import { resetWorkflow } from './workflows.js';
 
@@ -29,7 +29,7 @@ async function workflowIdOf({ product }: FaultContext, refund: RunningRefund): P
     link = refunds?.find(({ refundId }) => refundId === refund.refundId)?.temporalUi ?? '';
     return link !== '';
   };
-  await until(isRead, TIMEOUT_MS, `${refund.refundId} is listed`, 200);
+  await until(isRead, TIMEOUT_MS, `${refund.refundId} is listed`);
   return decodeURIComponent(link.slice(link.lastIndexOf('/') + 1));
 }
 
@@ -43,7 +43,7 @@ const interruptRepair: Act = async (context, refund) => {
   await terminate(context, refund);
   const repair = context.temporal.workflow.getHandle(`repair-${refund.refundId}`);
   const exists = (): Promise<boolean> => repair.describe().then(Boolean, () => false);
-  await until(exists, TIMEOUT_MS, `${repair.workflowId} has started`, 200);
+  await until(exists, TIMEOUT_MS, `${repair.workflowId} has started`);
   await interrupt(context, repair);
 };
 
@@ -52,7 +52,7 @@ const untilStuck: Act = ({ product }, { orderId }) => {
     const [refund] = (await readRefunds(product, `/orders/${orderId}/refunds`)) ?? [];
     return refund?.needsAttention === true;
   };
-  return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`, 200);
+  return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`);
 };
 
 /** Refunds the whole order at the provider, which must then reject a refund that the API has admitted. */

@@ -2,15 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OUTSIDE } from '../checks/facts.js';
 import type { Clients } from '../clients.js';
-import { AS_WORKER } from '../downstream.js';
-import { send } from '../http.js';
+import { AS_WORKER } from '../../test/support/downstream.js';
+import { send } from '../../test/support/send.js';
 import { REVIEW_EVENTS } from '../journal.js';
 import type { OrderDocument, Recorder, ReviewEvent } from '../journal.js';
 import { readOrder } from '../operator.js';
 import type { Product } from '../product.js';
-import { createRandom } from '../random.js';
-import type { Behavior, ShopCall } from '../shop-services.js';
-import { tryUntil } from '../until.js';
+import { createRandom } from '../../test/support/random.js';
+import type { Behavior, ShopCall } from '../../test/support/shop-services.js';
+import { tryUntil } from '../../test/support/until.js';
 
 /** Of the calls of a step. */
 const SHARE_IN_REVIEW = 0.125;

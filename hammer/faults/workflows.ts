@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import type { Recorder } from '../journal.js';
-import type { Random } from '../random.js';
-import { tryUntil, until } from '../until.js';
+import type { Random } from '../../test/support/random.js';
+import { tryUntil, until } from '../../test/support/until.js';
 
 /** `EVENT_TYPE_WORKFLOW_TASK_COMPLETED` in Temporal's API. */
 const WORKFLOW_TASK_COMPLETED = 7;
@@ -64,21 +64,13 @@ export async function workflowOf(client: Client, orderId: string): Promise<Workf
     for await (const run of client.workflow.list({ query })) ({ workflowId } = run);
     return workflowId !== '';
   };
-  await until(isListed, LIST_TIMEOUT_MS, `${orderId} is listed`, 200);
+  await until(isListed, LIST_TIMEOUT_MS, `${orderId} is listed`);
   return client.workflow.getHandle(workflowId);
 }
 
 export async function hasLostTask(workflow: WorkflowHandle): Promise<boolean> {
   const { events } = await workflow.fetchHistory();
   return (events ?? []).some((event) => event.workflowTaskTimedOutEventAttributes);
-}
-
-/** Asks Temporal to delete a workflow's newest run. Temporal terminates it first and deletes it later. */
-export async function deleteWorkflow(client: Client, workflowId: string): Promise<void> {
-  await client.workflowService.deleteWorkflowExecution({
-    namespace: client.options.namespace,
-    workflowExecution: { workflowId },
-  });
 }
 
 /**

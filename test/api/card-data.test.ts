@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { createRandom } from '../../hammer/random.js';
+import { createRandom } from '../support/random.js';
 import { findCardNumber, isCardNumber } from '../../src/api/hooks/card-data.js';
 import type { JsonPath } from '../../src/api/hooks/card-data.js';
 import { SEED } from '../support/seed.js';

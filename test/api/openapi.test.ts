@@ -4,7 +4,7 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import type { InjectOptions } from 'fastify';
 import Mocha from 'mocha';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
+import type { TcpProxy } from '../support/tcp-proxy.js';
 import { ALL_PROBLEMS } from '../../src/api/problems.js';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
 import { parseConfig } from '../../src/platform/config.js';

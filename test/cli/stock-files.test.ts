@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
 import type { Stock } from '../../src/services/inventory/stock.js';
 import { startService } from '../services/service-harness.js';

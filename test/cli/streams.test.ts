@@ -7,7 +7,7 @@ import type { RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { built, ROOT } from '../support/build.js';
 import { selfSigned } from '../support/certificate.js';
 import { runProcess } from '../support/process.js';

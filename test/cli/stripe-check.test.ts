@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ROOT } from '../support/build.js';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
+import type { FakeStripe } from '../support/fake-stripe/server.js';
 import { startProcess } from '../support/process.js';
 
 describe('order-saga stripe-check', () => {

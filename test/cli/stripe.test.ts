@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../support/until.js';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
+import type { FakeStripe } from '../support/fake-stripe/server.js';
 import { stackOf } from '../support/launched-stack.js';
 import { ended } from '../support/money.js';
 import { startStack } from '../support/stack.js';

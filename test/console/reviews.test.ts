@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
-import { startShopServices } from '../../hammer/shop-services.js';
-import type { Behavior, ShopServices } from '../../hammer/shop-services.js';
+import { startShopServices } from '../support/shop-services.js';
+import type { Behavior, ShopServices } from '../support/shop-services.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { command } from '../cli/command.js';
 import { heal } from '../support/heal.js';

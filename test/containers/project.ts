@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { atExit, temporaryFolder } from '../../hammer/cleanup.js';
+import { atExit, temporaryFolder } from '../support/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { copyCheckout } from '../support/packages.js';
 import { execute, runProcess } from '../support/process.js';

@@ -3,7 +3,7 @@ import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { SHUTDOWN_DELAY_MS } from '../../src/platform/http/serve.js';
 import { isSecret } from '../../src/platform/secret-files.js';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import { temporaryFolder } from '../support/cleanup.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
+import type { FakeStripe } from '../support/fake-stripe/server.js';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { startAddedServices } from '../support/added-steps.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { serveOnLoopback } from '../../hammer/loopback.js';
+import { serveOnLoopback } from '../support/local-server.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { PAUSED } from '../../hammer/fake-stripe/account.js';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
-import { startShopServices } from '../../hammer/shop-services.js';
-import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-services.js';
-import { tokenBucket } from '../../hammer/token-bucket.js';
+import { PAUSED } from '../support/fake-stripe/account.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
+import type { FakeStripe } from '../support/fake-stripe/server.js';
+import { startShopServices } from '../support/shop-services.js';
+import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
+import { tokenBucket } from '../support/token-bucket.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { ATTEMPT_OVERHEAD_MS, FIRST_BACKOFF_MS } from '../../src/saga/common/index.js';
 import { ended } from '../support/money.js';

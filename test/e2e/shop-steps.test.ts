@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { startShopServices } from '../../hammer/shop-services.js';
-import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-services.js';
+import { startShopServices } from '../support/shop-services.js';
+import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
 import { OrderSaga } from '../../src/client/index.js';
 import type { Order } from '../../src/client/index.js';
 import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';

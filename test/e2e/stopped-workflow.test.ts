@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import type * as Client from '../../src/client/index.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { WAKE_SIGNAL } from '../../src/saga/common/index.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
-import { startShopServices } from '../../hammer/shop-services.js';
-import type { Behavior, ShopCall, ShopServices } from '../../hammer/shop-services.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
+import type { FakeStripe } from '../support/fake-stripe/server.js';
+import { startShopServices } from '../support/shop-services.js';
+import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { freeEventsAt } from '../../src/saga/client/temporal/wakes.js';
 import { command } from '../cli/command.js';

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { atExit } from '../../hammer/cleanup.js';
-import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
+import { atExit } from '../support/cleanup.js';
+import type { TcpProxy } from '../support/tcp-proxy.js';
 import { execute } from '../support/process.js';
 import { proxyTo } from '../support/proxy-to.js';
 import type { Rig } from './rig.js';

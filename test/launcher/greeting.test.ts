@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { stackSettings } from '../../src/launcher/environment.js';
 import { greeting } from '../../src/launcher/greeting.js';
 import { unreadEnvFileWarning } from '../../src/launcher/unread-env-file.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { access, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { runningLauncher, releaseLock, takeLock } from '../../src/launcher/launcher-lock.js';
 import { stopOrphans } from '../../src/launcher/process/orphans.js';
 import { stackFile, writeStack } from '../../src/launcher/stack-file.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { PAUSED } from '../../hammer/fake-stripe/account.js';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
+import { PAUSED } from '../support/fake-stripe/account.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
 import { noticePrinter } from '../../src/launcher/payment-notices.js';
 import { newOrder, startOnFakeStripe } from '../services/stripe/service.js';
 import { built, ROOT } from '../support/build.js';

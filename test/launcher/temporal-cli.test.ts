@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import type { TemporalCliOptions } from '../../src/launcher/temporal/cli-options.js';
 import { downloadBySdk } from '../../src/launcher/temporal/cli-sdk.js';
 import { findTemporalCli } from '../../src/launcher/temporal/cli.js';

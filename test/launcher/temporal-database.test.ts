@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { temporalCli } from '../support/temporal-cli.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
-import { startFakeStripe } from '../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../support/fake-stripe/server.js';
+import type { FakeStripe } from '../support/fake-stripe/server.js';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
 import { command } from '../cli/command.js';
 import { startStack } from '../support/stack.js';

@@ -1,4 +1,4 @@
-import { createRandom } from '../../hammer/random.js';
+import { createRandom } from '../support/random.js';
 import { SEED } from '../support/seed.js';
 import { CELLS, itHolds } from './grid.js';
 

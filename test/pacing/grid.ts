@@ -1,8 +1,8 @@
 /** Crosses what a limit is about with how it counts, and with the orders around it. Deadlines are the default ones. */
 import assert from 'node:assert/strict';
-import { createRandom } from '../../hammer/random.js';
-import type { Random } from '../../hammer/random.js';
-import { tokenBucket } from '../../hammer/token-bucket.js';
+import { createRandom } from '../support/random.js';
+import type { Random } from '../support/random.js';
+import { tokenBucket } from '../support/token-bucket.js';
 import { SEED } from '../support/seed.js';
 import { countingRejections, fixedWindow } from './limit-shapes.js';
 import { arrivals, simulate } from './simulation.js';

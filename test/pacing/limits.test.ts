@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { createRandom } from '../../hammer/random.js';
-import { tokenBucket } from '../../hammer/token-bucket.js';
+import { createRandom } from '../support/random.js';
+import { tokenBucket } from '../support/token-bucket.js';
 import { countingRejections, fixedWindow } from './limit-shapes.js';
 import { arrivals, simulate, sleep } from './simulation.js';
 import type { EndedStep, Step } from './simulation.js';

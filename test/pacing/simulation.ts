@@ -5,7 +5,7 @@ import { install } from '@sinonjs/fake-timers';
 import type { Clock } from '@sinonjs/fake-timers';
 import { asyncLocalStorage } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { createRandom } from '../../hammer/random.js';
+import { createRandom } from '../support/random.js';
 import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
 import { callAtPace } from '../../src/pacing/paced-call.js';
 import { subjectsOf } from '../../src/pacing/limit-scope.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { parseConfig, serviceOf } from '../../src/platform/config.js';
 import { isSecret } from '../../src/platform/secret-files.js';
 import { SETTINGS, usedByProcess } from '../../src/platform/settings/index.js';

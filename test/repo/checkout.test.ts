@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { appendFile, cp, mkdir, readdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { built, ROOT } from '../support/build.js';
 import { copyCheckout } from '../support/packages.js';
 import { execute, runProcess } from '../support/process.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { built, ROOT } from '../support/build.js';
 import { execute } from '../support/process.js';
 import { filesBelow } from '../support/repository.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
-import { descendantsOf, processTable } from '../../hammer/process-table.js';
+import { temporaryFolder } from '../support/cleanup.js';
+import { descendantsOf, processTable } from '../support/process-table.js';
 import { built, ROOT } from '../support/build.js';
 import { living } from '../support/launched-stack.js';
 import { startProcess } from '../support/process.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { MOCHA, ROOT } from '../support/build.js';
 import { runProcess } from '../support/process.js';
 

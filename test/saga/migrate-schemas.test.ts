@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { applyMigrations, borrow, migrate, migratorOf } from '../../src/saga/postgres/index.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

@@ -1,7 +1,7 @@
 /** Waits for the work that goes on after a response. A test that skips the wait races that work. */
 import { ScheduleNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleDescription } from '@temporalio/client';
-import { deleteWorkflow } from '../../hammer/faults/workflows.js';
+import { deleteWorkflow } from './delete-workflow.js';
 import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.js';
 import { until } from './until.js';
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from './cleanup.js';
 import { execute } from './process.js';
 
 /** Makes a self-signed certificate for a host name or an IP address. */

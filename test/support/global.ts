@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
-import { cleanUpAtExit } from '../../hammer/cleanup.js';
+import { cleanUpAtExit } from './cleanup.js';
 import { stopRigs } from '../faults/rig.js';
 import { watchedBuild } from './build.js';
 import { loadApiStart } from './orders.js';

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { chmod, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { atExit, temporaryFolder } from '../../hammer/cleanup.js';
+import { atExit, temporaryFolder } from './cleanup.js';
 import { freeStackPorts } from '../../src/launcher/ports.js';
 import { outsideFolder } from '../../src/launcher/postgres/place.js';
 import { startTimeOf } from '../../src/launcher/process/identity.js';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, cp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from './cleanup.js';
 import { ROOT } from './build.js';
 import { execute } from './process.js';
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from './cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
 import { fileOfPackage, fileOfRenamedPackage } from './debian-package.js';

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import { atExit, temporaryFolder } from '../../hammer/cleanup.js';
+import { atExit, temporaryFolder } from './cleanup.js';
 import { outsideFolder } from '../../src/launcher/postgres/place.js';
 import { startPostgres } from '../../src/launcher/postgres/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';

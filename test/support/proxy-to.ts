@@ -1,5 +1,5 @@
-import { openProxy } from '../../hammer/faults/tcp-proxy.js';
-import type { TcpProxy } from '../../hammer/faults/tcp-proxy.js';
+import { openProxy } from './tcp-proxy.js';
+import type { TcpProxy } from './tcp-proxy.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 
 /** Starts a proxy to a local URL or port. Its own port stays reserved while it is closed, so it can be healed. */

@@ -2,8 +2,8 @@ import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { WorkflowBundleOption } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
-import { replayFailures } from '../../hammer/replay.js';
-import type { ReplayFailure } from '../../hammer/replay.js';
+import { replayFailures } from './replay-server.js';
+import type { ReplayFailure } from './replay-server.js';
 import { expectBug } from './bugs.js';
 // Silences the SDK's warning about each history that ends in the middle of a call.
 import './temporal.js';

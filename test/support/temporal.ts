@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from './cleanup.js';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
 import type { TemporalServer } from '../../src/launcher/temporal/server.js';
 import { freePort } from '../../src/platform/http/free-port.js';
@@ -40,7 +40,7 @@ Runtime.install({
   telemetryOptions: {
     logging: { forward: {}, filter: makeTelemetryFilterString({ core: 'WARN', other: 'ERROR' }) },
   },
-  // `hammer/cleanup.ts` ends the process.
+  // `cleanup.ts` ends the process.
   shutdownSignals: [],
 });
 

@@ -1,6 +1,6 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from './cleanup.js';
 import { createTimeSkippingEnvironment } from './time-skipping-server.js';
 
 /** It also exits if the process that started it has crashed. */

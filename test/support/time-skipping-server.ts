@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from './cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { acceptsConnections } from '../../src/launcher/ports.js';
 import { classPathOf } from './class-path.js';

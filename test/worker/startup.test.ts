@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { temporaryFolder } from '../../hammer/cleanup.js';
+import { temporaryFolder } from '../support/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../../src/platform/temporal/connect.js';

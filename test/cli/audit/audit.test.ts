@@ -3,7 +3,7 @@ import { readFile, rm } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { buildInventoryApp } from '../../../src/services/inventory/app.js';
 import { buildPaymentApp } from '../../../src/services/payment/app.js';
 import { startService } from '../../services/service-harness.js';

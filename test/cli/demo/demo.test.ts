@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
 import { built } from '../../support/build.js';
 import { execute } from '../../support/process.js';
 import { temporalCli } from '../../support/temporal-cli.js';

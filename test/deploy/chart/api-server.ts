@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { startProcess } from '../../support/process.js';
 import type { TestProcess } from '../../support/process.js';

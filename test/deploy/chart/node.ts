@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { ROOT } from '../../support/build.js';
 import { startProcess } from '../../support/process.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { createClock } from '../../faults/faketime.js';
 import { stackOf } from '../../support/launched-stack.js';

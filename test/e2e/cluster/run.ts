@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cleanUpAtExit } from '../../../hammer/cleanup.js';
+import { cleanUpAtExit } from '../../support/cleanup.js';
 import { MOCHA } from '../../support/build.js';
 import { runStep } from './deploy-step.js';
 import { createNamespace } from './namespace.js';

@@ -3,7 +3,7 @@ import { chmod, readFile, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { acceptsConnections } from '../../../src/launcher/ports.js';
 import { startPostgres } from '../../../src/launcher/postgres/server.js';
 import { startChild } from '../../../src/launcher/process/child.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { command } from '../../cli/command.js';
 import { ROOT } from '../../support/build.js';
 import { createDatabase } from '../../support/postgres.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type pg from 'pg';
-import { serveOnLoopback } from '../../../hammer/loopback.js';
+import { serveOnLoopback } from '../../support/local-server.js';
 import { inTransaction } from '../../../src/saga/postgres/index.js';
 import { command } from '../../cli/command.js';
 import { ROOT } from '../../support/build.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import { deleteWorkflow } from '../../../hammer/faults/workflows.js';
+import { deleteWorkflow } from '../../support/delete-workflow.js';
 import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { loseWorkflow } from '../../support/background.js';
 import { heal } from '../../support/heal.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { createRandom } from '../../../hammer/random.js';
+import { createRandom } from '../../support/random.js';
 import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.js';
 import { runRandomTrial } from '../model/random-sequence.js';

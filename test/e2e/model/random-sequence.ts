@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../../hammer/random.js';
+import type { Random } from '../../support/random.js';
 import type { Backup } from './backups.js';
 import type { Action } from './operator.js';
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startShopServices } from '../../../hammer/shop-services.js';
-import type { Behavior, ShopServices } from '../../../hammer/shop-services.js';
+import { startShopServices } from '../../support/shop-services.js';
+import type { Behavior, ShopServices } from '../../support/shop-services.js';
 import { freeStackPorts } from '../../../src/launcher/ports.js';
 import { launchPayment } from '../../cli/lone-service.js';
 import { startAddedServices } from '../../support/added-steps.js';

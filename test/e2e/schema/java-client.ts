@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { classPathOf } from '../../support/class-path.js';
 import { execute } from '../../support/process.js';
 import { shortTimeoutStack } from '../../support/stack.js';

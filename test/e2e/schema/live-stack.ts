@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';

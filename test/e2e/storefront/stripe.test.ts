@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { startBrowser } from '../../console/browser.js';
 import { startShop, visit } from './shop.js';
 import type { Shop } from './shop.js';

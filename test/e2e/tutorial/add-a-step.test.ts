@@ -4,7 +4,7 @@ import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import type { Order as Placed } from '../../../src/domain/order.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { bindSaga } from '../../../src/saga/client/index.js';

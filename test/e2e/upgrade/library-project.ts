@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { ROOT } from '../../support/build.js';
 import { packCurrent, packIn, runIn } from '../../support/packages.js';
 import type { PackageName } from '../../support/packages.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import type { OrderDocument } from '../../../src/orders/documents.js';
 import { createOrderReader } from '../../../src/orders/store/orders.js';
 import { ORDER } from '../../faults/orders.js';

@@ -1,4 +1,4 @@
-import type { ServiceFault } from '../../../hammer/downstream.js';
+import type { ServiceFault } from '../../support/downstream.js';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
 import type { Release } from './released-build.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import type { ServiceFault } from '../../../hammer/downstream.js';
+import type { ServiceFault } from '../../support/downstream.js';
 import { inputOf } from '../../../src/saga/client/temporal/history.js';
 import { settlePayment } from '../../support/approval.js';
 import { ended } from '../../support/money.js';

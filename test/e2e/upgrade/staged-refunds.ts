@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ServiceFault } from '../../../hammer/downstream.js';
+import type { ServiceFault } from '../../support/downstream.js';
 import { ORDER } from '../../faults/orders.js';
 import { ended } from '../../support/money.js';
 import { place } from '../../support/placed.js';

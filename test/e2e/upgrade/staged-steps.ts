@@ -1,7 +1,7 @@
 /** What format 4 and later can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
 import assert from 'node:assert/strict';
-import { startShopServices } from '../../../hammer/shop-services.js';
-import type { Behavior, ShopCall } from '../../../hammer/shop-services.js';
+import { startShopServices } from '../../support/shop-services.js';
+import type { Behavior, ShopCall } from '../../support/shop-services.js';
 import type { OrderDocument, StepDocument } from '../../../src/orders/documents.js';
 import { ORDER } from '../../faults/orders.js';
 import { ended } from '../../support/money.js';

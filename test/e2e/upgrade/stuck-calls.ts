@@ -1,6 +1,6 @@
 /** An operator's retry and resolve, in the form that every release accepts. */
 import assert from 'node:assert/strict';
-import type { ServiceFault } from '../../../hammer/downstream.js';
+import type { ServiceFault } from '../../support/downstream.js';
 import type { StepDocument } from '../../../src/orders/documents.js';
 import { until } from '../../support/until.js';
 import { serviceOf } from './system.js';

@@ -1,5 +1,5 @@
 /** What the upgrade tests need of a deployment, whichever builds run it. */
-import type { ServiceFault } from '../../../hammer/downstream.js';
+import type { ServiceFault } from '../../support/downstream.js';
 import type { RunningStack, ServiceProbe } from '../../support/stack.js';
 
 export type System = Pick<

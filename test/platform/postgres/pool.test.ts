@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { freePort } from '../../../src/platform/http/free-port.js';
 import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
 import { Overloaded } from '../../../src/saga/postgres/index.js';

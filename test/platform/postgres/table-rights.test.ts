@@ -4,7 +4,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.js';
 import { parseConfig } from '../../../src/platform/config.js';
 import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
-import { temporaryFolder } from '../../../hammer/cleanup.js';
+import { temporaryFolder } from '../../support/cleanup.js';
 import { temporalConfig } from '../../../src/platform/temporal/connect.js';
 import { writeTemporalProfile } from '../../../src/launcher/data-folder.js';
 

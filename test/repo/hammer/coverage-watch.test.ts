@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { AUDIT_DIFFERENCES } from '../../../hammer/checks/coverage.js';
 import { createCoverageWatch } from '../../../hammer/coverage-watch.js';
 import type { CoverageWatch } from '../../../hammer/coverage-watch.js';
-import { createFaultControl } from '../../../hammer/downstream.js';
-import { serveOnLoopback } from '../../../hammer/loopback.js';
+import { createFaultControl } from '../../support/downstream.js';
+import { serveOnLoopback } from '../../support/local-server.js';
 
 const KEPT = 'orders that keep money and need an operator';
 const PAGES = [

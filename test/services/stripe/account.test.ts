@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { ApiError } from '../../../hammer/fake-stripe/account.js';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe, FakeStripeOptions } from '../../../hammer/fake-stripe/server.js';
+import { ApiError } from '../../support/fake-stripe/account.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe, FakeStripeOptions } from '../../support/fake-stripe/server.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';

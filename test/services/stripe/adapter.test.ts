@@ -4,7 +4,7 @@ import { mock } from 'node:test';
 import { startServer } from '../../support/local-server.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import {
   alertCount,
   backUp,

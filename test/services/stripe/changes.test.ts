@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { ApiError } from '../../../hammer/fake-stripe/account.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { ApiError } from '../../support/fake-stripe/account.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { readChanges } from '../../../src/services/payment/adapter/change-rows.js';
 import type {
   ChangePage,

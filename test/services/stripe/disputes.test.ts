@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { DisputeStatus } from '../../../hammer/fake-stripe/disputes.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
+import type { DisputeStatus } from '../../support/fake-stripe/disputes.js';
 import { newOrder, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { PAUSED } from '../../../hammer/fake-stripe/account.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { PAUSED } from '../../support/fake-stripe/account.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { findDeployment } from '../../../src/cli/deployment.js';
 import { paymentChecks } from '../../../src/cli/doctor/payment-checks.js';
 import { USES } from '../../../src/cli/used-settings.js';

@@ -1,8 +1,8 @@
 /** Each error reaches the real SDK over HTTP with a `Request-Id`, because the SDK rewrites its message. */
 import assert from 'node:assert/strict';
-import { ApiError, PAUSED } from '../../../hammer/fake-stripe/account.js';
-import { KEY_REUSED } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { ApiError, PAUSED } from '../../support/fake-stripe/account.js';
+import { KEY_REUSED } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { alertCount, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.js';
 import type { Response, StripeService } from './service.js';
 

@@ -5,10 +5,10 @@ import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { SEED } from '../../support/seed.js';
 import { brokenClauses } from './conformance.js';
-import { FAULTS } from '../../../hammer/fake-stripe/faults.js';
-import type { Fault, Operation } from '../../../hammer/fake-stripe/faults.js';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { FAULTS } from '../../support/fake-stripe/faults.js';
+import type { Fault, Operation } from '../../support/fake-stripe/faults.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { definite, newOrder, startStripeService, TOKEN } from './service.js';
 import type { Response, StripeService } from './service.js';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
-import { ApiError, missing } from '../../../hammer/fake-stripe/account.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
+import { ApiError, missing } from '../../support/fake-stripe/account.js';
 import { metricsText } from '../../../src/platform/metrics/registry.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { ApiError, PAUSED } from '../../../hammer/fake-stripe/account.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { ApiError, PAUSED } from '../../support/fake-stripe/account.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { until } from '../../support/until.js';
 import { newOrder, NOTHING, PAID, startOnFakeStripe, TOKEN, TOTALS_PATH } from './service.js';
 import type { StripeService } from './service.js';

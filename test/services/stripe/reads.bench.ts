@@ -1,6 +1,6 @@
 /** Measures the reads at Stripe for docs/performance.md. It takes about three minutes. */
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { takeTurn } from '../../../src/services/payment/adapter/schedule.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';

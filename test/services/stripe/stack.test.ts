@@ -6,9 +6,9 @@ import { ended } from '../../support/money.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
 import { until } from '../../support/until.js';
-import { ApiError, PAUSED } from '../../../hammer/fake-stripe/account.js';
-import { startFakeStripe } from '../../../hammer/fake-stripe/server.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { ApiError, PAUSED } from '../../support/fake-stripe/account.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 
 const SECRET = 'whsec_test';
 const ORDER = {

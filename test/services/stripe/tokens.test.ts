@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { FAULTS } from '../../../hammer/fake-stripe/faults.js';
-import type { FakeStripe } from '../../../hammer/fake-stripe/server.js';
+import { FAULTS } from '../../support/fake-stripe/faults.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { backUp, definite, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.js';
 import type { StripeService } from './service.js';

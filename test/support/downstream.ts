@@ -1,4 +1,4 @@
-import { ask, send } from './http.js';
+import { ask, send } from './send.js';
 import { tryUntil } from './until.js';
 
 /** Both services require this token. With Stripe, the payment service must have one. */

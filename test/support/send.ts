@@ -58,7 +58,7 @@ export function send(url: string, sending: Sending = {}): Promise<Sent> {
   });
 }
 
-/** For the hammer's own requests. @returns the parsed body of a 2xx, otherwise undefined. */
+/** For requests that only observe or set faults. @returns the parsed body of a 2xx, otherwise undefined. */
 export async function ask<T>(url: string, sending: Sending = {}): Promise<T | undefined> {
   const sent = await send(url, sending);
   if (sent.kind !== 'ok' || sent.wire.status >= 300) return undefined;

@@ -1,7 +1,6 @@
 /** A fraud check and two compensated steps, as a shop would list them in `ORDER_CHECKS` and `ORDER_STEPS`. */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { StepLine } from './journal.js';
-import { serveOnLoopback } from './loopback.js';
+import { serveOnLoopback } from './local-server.js';
 
 export interface ShopCall {
   /** `fraud`, `points` or `label`. */
@@ -26,6 +25,13 @@ export type Behavior =
   | 'is not found'
   | 'loses its response'
   | 'is late';
+
+/** An entry in the records of the shop's own check and steps. */
+export interface StepLine {
+  readonly kind: 'done' | 'rejected' | 'compensated' | 'voided';
+  readonly name: string;
+  readonly orderId: string;
+}
 
 export interface ShopServices {
   readonly env: Readonly<Record<'ORDER_CHECKS' | 'ORDER_STEPS', string>>;
