@@ -29,7 +29,6 @@ const LAYERS = {
   pacing: ['saga/model', 'domain', 'platform'],
   activities: ['saga/model', 'domain', 'platform', 'pacing'],
   workflows: ['saga/model', 'saga/workflow', 'domain', 'activities'],
-  'workflows/legacy': [],
   orders: ['saga', 'domain', 'platform', ...SAGAS],
   webhooks: ['saga', 'domain', 'platform', 'workflows/deliver-webhook.ts', 'orders'],
   api: ['saga', 'domain', 'platform', ...SAGAS, 'orders', 'webhooks'],
@@ -83,11 +82,6 @@ const ZONES = [
     from: 'src',
     message: 'Import the package instead.',
   })),
-  {
-    target: 'src/workflows/!(index).ts',
-    from: 'src/workflows/legacy',
-    message: 'Only the dispatcher imports legacy code.',
-  },
 ];
 
 /** Bans value imports that match a pattern. */
@@ -169,10 +163,6 @@ export default tseslint.config(
     rules: restrictedTo(ZONES),
   },
   {
-    // Frozen code, which imports the library's internals.
-    files: ['src/orders/legacy/**'],
-    rules: restrictedTo([zoneOf('orders', LAYERS.orders, [...EXPORTED, 'saga/common'])]),
-  },
   typesOnly(
     ['src/workflows/**', 'src/saga/workflow/**', 'src/saga/{common,model}/**'],
     '^node:|/activities/|/keep-doing',
@@ -206,7 +196,7 @@ export default tseslint.config(
     '/(src|scripts|bench|dist|hammer)/',
     SHARES_NO_CODE,
   ),
-  { ignores: ['src/*/legacy/**'], rules: { 'no-restricted-syntax': ['error', LITERAL_SPREAD] } },
+  { rules: { 'no-restricted-syntax': ['error', LITERAL_SPREAD] } },
   {
     // In these tests a response can come before its workflow has closed.
     files: ['test/{api,cli,console,e2e,faults}/**/*.test.ts'],

@@ -13,7 +13,7 @@ const { TEMPORAL_ADDRESS: address = '127.0.0.1:7233', PORT = '4000', OPERATOR_TO
 const taskQueue = 'trips';
 const connection = await NativeConnection.connect({ address });
 const client = new Client({ connection });
-const trips = bindSaga(tripSaga, { client, pool, taskQueue, isUpgraded: () => true });
+const trips = bindSaga(tripSaga, { client, pool, taskQueue });
 
 const workflowsPath = fileURLToPath(new URL('workflows.js', import.meta.url));
 const plugins = [sagaPlugin({ sagas: [trips] })];

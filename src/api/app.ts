@@ -4,7 +4,6 @@ import { replays } from '../platform/metrics/http.js';
 import { idempotentStart } from '../saga/fastify/index.js';
 import { cleanRequests } from './hooks/clean-requests.js';
 import { urlCleaner } from './hooks/clean-url.js';
-import { guardWrites } from './hooks/guard-writes.js';
 import { protectPages } from './hooks/pages.js';
 import { prefixOf, usePublicUrls } from './hooks/public-url.js';
 import { logRequests } from './hooks/request-log.js';
@@ -69,7 +68,6 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
   const addRoutes = (app: HttpApp): void => {
     enforcePolicies(app, context, prefixedSegments);
     logRequests(app, authentication);
-    if (context.levelGuard !== undefined) guardWrites(app, context.levelGuard);
     protectPages(app);
     cleanRequests(app);
     usePublicUrls(app, addressOf);

@@ -9,9 +9,6 @@ import type { StartProblem } from '../saga/fastify/index.js';
 export const invalid = (detail: string): Problem =>
   new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });
 
-export const UNTIL_UPGRADE =
-  'until an operator has switched to workflow version 2 with "order-saga upgrade".';
-
 const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];
 
 /** The API's own problems. Protocol errors and order outcomes have their own tables. */

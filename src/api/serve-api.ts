@@ -6,9 +6,8 @@ import { ConfigError, processEnvironment, required } from '../platform/config.js
 import type { Config } from '../platform/config.js';
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
-import { watchLevel } from '../platform/postgres/level-guard.js';
+import { connectionName } from '../platform/postgres/older-processes.js';
 import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
-import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { currentUrl } from '../platform/postgres/url-files.js';
 import { driverUrl } from '../platform/postgres/url.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
@@ -59,7 +58,6 @@ export async function serveApi(
     logger,
     pool,
     outcomes,
-    levelGuard: watchLevel(pool, logger, stopping.signal),
     client,
     eagerClient: worker?.eagerClient,
     metrics: worker?.metrics,

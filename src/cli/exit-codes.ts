@@ -21,7 +21,7 @@ Exit codes:
   0    done; for submit and watch: the order is confirmed; for refund: it has succeeded
   1    the order was cancelled, for example because it was declined or out of stock; or the refund failed
   2    usage error: the command line or the environment is invalid
-  3    the API rejected the request, there is no such order or key, or upgrade refused
+  3    the API rejected the request, or there is no such order or key
   4    the API, Postgres, Temporal or a service is unreachable; nothing is lost, try again
   5    explain or audit found a contradiction, or a doctor check failed
   6    the order or refund is still running: its payment is pending, or the wait timed out

@@ -13,7 +13,6 @@ import type { RetryOptions } from './orders/ops.js';
 import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
-import type { UpgradeOptions } from './upgrade.js';
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
 export function addOperatorCommands(
@@ -66,20 +65,6 @@ ${EXIT_CODES_HELP}`,
       run(options, async (context) =>
         (await import('./doctor/doctor.js')).doctor(context, envFileWarnings()),
       ),
-    );
-
-  withJson(program.command('upgrade'))
-    .description('Turn on the features that older releases cannot handle. It takes DATABASE_URL.')
-    .option('--force', 'switch even if an older API or worker seems to be connected')
-    .addHelpText(
-      'after',
-      `
-Run it after "npx order-saga migrate", once every API and worker runs this release. It exits with 3 and changes
-nothing while an older one is connected to the database. The switch is permanent. Open orders finish on their own
-workflow version. "npx order-saga start" switches by itself.`,
-    )
-    .action((options: UpgradeOptions) =>
-      run(options, async (context) => (await import('./upgrade.js')).upgrade(context, options)),
     );
 
   addStockCommands(program, run);

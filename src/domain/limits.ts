@@ -36,12 +36,3 @@ export const STOCK_LIMITS = {
   importRows: 250_000,
   importBytes: 64 * 1_024 * 1_024,
 } as const;
-
-/** What the first build of 0.1.0 accepts. These limits hold until `order-saga upgrade`. */
-export const VERSION_1_LIMITS = {
-  amount: 10_000_000,
-  paymentMethodLength: 64,
-  skuLength: 64,
-  items: 100,
-  quantity: 1_000,
-} as const;

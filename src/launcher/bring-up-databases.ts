@@ -2,7 +2,7 @@ import { migrate } from '../platform/postgres/migrate.js';
 import { logFile } from './data-folder.js';
 import type { StackSettings } from './environment.js';
 import type { LaunchOptions } from './launch-options.js';
-import { seedInventory, useNewestLevel } from './postgres/seed.js';
+import { seedInventory } from './postgres/seed.js';
 import { createDatabases, startPostgres } from './postgres/server.js';
 import type { PostgresServer } from './postgres/server.js';
 import { SERVER_STOP_GRACE_MS } from './process/supervisor.js';
@@ -39,7 +39,7 @@ export async function bringUpDatabases(
     migrate('payment', payment),
     migrate('inventory', inventory),
   ]);
-  await Promise.all([seedInventory(inventory), useNewestLevel(orders)]);
+  await seedInventory(inventory);
   return {
     databaseUrl: orders,
     paymentDatabaseUrl: payment,

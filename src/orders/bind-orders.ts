@@ -7,7 +7,6 @@ import { mintOrderId } from '../domain/order-id.js';
 import type { Order } from '../domain/order.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
-import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
 import { bindSaga } from '../saga/client/index.js';
 import type { BoundSaga, WaitSweep } from '../saga/client/index.js';
@@ -15,7 +14,7 @@ import { sagaStore } from '../saga/postgres/index.js';
 import type { StoreListener } from '../saga/postgres/index.js';
 import { codeSpan } from '../util/code-span.js';
 import { orderSaga } from '../workflows/order-saga.js';
-import { version1Workflows } from './legacy/input.js';
+import { sagaOfFirstInput } from './first-input.js';
 import {
   attentionOrders,
   keyedRequests,
@@ -54,12 +53,11 @@ export function bindOrders(
       responseOf(outcome, id, workflowId, input, steps),
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
-    isUpgraded: levelCheck(pool, LEVELS.storedActions),
-    prioritize: levelCheck(pool, LEVELS.priorities),
-    isLevel5: levelCheck(pool, LEVELS.level5Workflows),
+    prioritize: true,
+    isLevel5: true,
     waitSecondsByStep: { custom: config.stepWaitSeconds },
     sweep: paymentCheck(config),
-    legacy: version1Workflows(pool, logger),
+    sagaOfOutdatedInput: sagaOfFirstInput,
     aroundRecord: (write) => inSpan('claim the key', {}, write),
     onRequest: (kind, orderId) => {
       keyedRequests.inc({ kind: requestLabel(kind) });

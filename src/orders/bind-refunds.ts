@@ -6,7 +6,6 @@ import { refundInWords } from '../domain/refund.js';
 import type { Refund } from '../domain/refund.js';
 import { limitsOf } from '../platform/config.js';
 import type { Config } from '../platform/config.js';
-import { levelCheck, LEVELS } from '../platform/postgres/upgrade-level.js';
 import { bindSaga, digestOf } from '../saga/client/index.js';
 import type { BoundSaga } from '../saga/client/index.js';
 import type { RecordRef } from '../saga/model/index.js';
@@ -43,8 +42,7 @@ export function bindRefunds(
     limits: { ...limitsOf(config), recordTtlSeconds: RECORD_TTL_SECONDS },
     workflowIdPrefix: 'refund-',
     deriveId: refundIdOf,
-    isUpgraded: levelCheck(pool, LEVELS.storedActions),
-    prioritize: levelCheck(pool, LEVELS.priorities),
+    prioritize: true,
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
     response: (outcome, { input }) => refundResponseOf(outcome, input),
     pending: ({ input }) => pendingRefundResponse(input),

@@ -54,9 +54,10 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     returnable: row.returnable,
     paymentId: details.paymentId ?? null,
     nextAction: null,
-    steps: steps.map((step) =>
-      documentOfStep(withSettlements(withExpiry(step, row), row.payment?.settlements)),
-    ),
+    steps: steps.map((step) => ({
+      ...documentOfStep(withSettlements(step, row.payment?.settlements)),
+      ...expiryOf(step, row),
+    })),
     reason: status === 'cancelled' ? row.reason : null,
     failure: failureOf(row, steps, details),
     cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
@@ -82,11 +83,10 @@ function failureOf(
   return Object.keys(failure).length > 0 ? failure : null;
 }
 
-/** Only a step that waits has `expiresAt`, whether or not its workflow has stored one. */
-// eslint-disable-next-line @typescript-eslint/no-unused-vars -- `waitMs` derives from it
-function withExpiry({ expiresAt, ...step }: StepRecord, { waitMs }: OrderRow): StepRecord {
-  if (waitMs === undefined || !isWaiting(step)) return step;
-  return { ...step, expiresAt: new Date(Date.parse(step.waitingSince ?? '') + waitMs).toJSON() };
+/** Only an order's step that waits shows `expiresAt`, whether or not its workflow has stored one. */
+function expiryOf(step: StepRecord, { waitMs }: OrderRow): Pick<StepDocument, 'expiresAt'> {
+  if (waitMs === undefined || !isWaiting(step)) return {};
+  return { expiresAt: new Date(Date.parse(step.waitingSince ?? '') + waitMs).toJSON() };
 }
 
 /** A resolve of `money-kept` comes after the saga has ended, so the step's own record does not have it. */
@@ -97,7 +97,8 @@ function withSettlements(step: StepRecord, settlements: readonly Settlement[] = 
 }
 
 export function documentOfStep(step: StepRecord): StepDocument {
-  const { details: stored, ...shown } = step;
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- `expiryOf` decides whether it is shown
+  const { details: stored, expiresAt, ...shown } = step;
   const details = stored && shownDetailsOf(step);
   const outcome = compensationOutcomeOf(step);
   return {

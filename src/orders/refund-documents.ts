@@ -18,7 +18,7 @@ import type { RefundRow } from './store/refund-rows.js';
 export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument {
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
   const { reason = null, operator = null, who = null } = row.request;
-  const steps = withNotes(row.steps ?? pendingSteps(refundSaga, refundId, row.plan ?? []), row);
+  const steps = withNotes(row.steps ?? pendingSteps(refundSaga, refundId, row.plan), row);
   const { reported } = row;
   const state = steps.find(({ name }) => name === 'refund')?.state;
   const isInOperatorsHands = state === 'stuck' || state === 'resolved';

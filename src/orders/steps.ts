@@ -5,11 +5,10 @@ import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.js';
 import type { StepRecord } from '../saga/model/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
-import { VERSION_1_PLAN } from './legacy/input.js';
 
 /** The stored steps. If the row has none yet, the planned steps that this build knows. */
 export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
-  const known = (plan ?? VERSION_1_PLAN).filter((name) => declaredNameOf(name) in orderSaga.steps);
+  const known = plan.filter((name) => declaredNameOf(name) in orderSaga.steps);
   return steps ?? pendingSteps(orderSaga, id, known);
 }
 

@@ -5,7 +5,6 @@ import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import type { Orders } from '../orders/bind-orders.js';
 import type { Refunds } from '../orders/bind-refunds.js';
-import { version1Activities, version1Steps } from '../orders/legacy/activities.js';
 import { healedOrders } from '../orders/metrics.js';
 import type { CommitCheck } from '../orders/mirror/commit-check.js';
 import type { OverflowQueues } from '../pacing/overflow-queues.js';
@@ -15,6 +14,7 @@ import { currentTracing } from '../platform/tracing/tracing.js';
 import type { StepExecution } from '../saga/model/index.js';
 import { sagaPlugin } from '../saga/worker/index.js';
 import { beforeCommitOf } from './checked-commit.js';
+import { refuseOutdatedCalls } from './outdated-calls.js';
 import { measureAttempt } from './step-metrics.js';
 
 /** The Schedule also proves that workers take tasks. The alert NoWorker expects a run in every five minutes. */
@@ -91,10 +91,10 @@ export async function workerOptions(
   const common: WorkerOptions = {
     taskQueue,
     dataConverter: client.options.dataConverter,
-    activities: { ...activities, ...version1Activities(orders) },
+    activities,
     interceptors: {
       ...interceptors,
-      activity: [...(interceptors?.activity ?? []), version1Steps],
+      activity: [...(interceptors?.activity ?? []), refuseOutdatedCalls],
     },
     ...versioning(config),
     ...(maxActivitiesPerSecond && { maxTaskQueueActivitiesPerSecond: maxActivitiesPerSecond }),

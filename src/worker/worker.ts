@@ -18,11 +18,10 @@ import type { Config } from '../platform/config.js';
 import { mapShopServices } from '../platform/downstream/shop-services.js';
 import type { MetricsSource } from '../platform/metrics/route.js';
 import { sdkMetrics } from '../platform/metrics/temporal.js';
-import { watchLevel } from '../platform/postgres/level-guard.js';
+import { connectionName } from '../platform/postgres/older-processes.js';
 import { createPool } from '../platform/postgres/pool.js';
 import { createStartupCheck } from '../platform/postgres/startup.js';
 import type { StartupCheck } from '../platform/postgres/startup.js';
-import { connectionName } from '../platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
 import { watchRetention } from '../platform/temporal/retention.js';
 import { installRuntime } from '../platform/temporal/runtime.js';
@@ -53,7 +52,7 @@ const CONNECT_RETRY_MS = 2_000;
 const STARTUP_RETRY_MS = 500;
 
 export interface OrderWorker {
-  /** Runs until `stop`. It first waits for its migrated database, and for Temporal. It pauses at too high a level. */
+  /** Runs until `stop`. It first waits for its migrated database, and for Temporal. */
   readonly run: () => Promise<void>;
   readonly checkStartup: StartupCheck;
   /** Returns a client for eager workflow start. Undefined unless the worker runs. */
@@ -79,8 +78,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     applicationName: connectionName('worker'),
     onIdleError: (err) => logger.warn({ err }, 'lost an idle connection to Postgres'),
   });
-  const levelGuard = watchLevel(pool, logger, stopping.signal, stopWorking);
-  const checkStartup = createStartupCheck(pool, 'orders', logger, levelGuard);
+  const checkStartup = createStartupCheck(pool, 'orders', logger);
   const graceMs = config.stepTimeoutMs + GRACE_MARGIN_MS;
   const { taskQueue } = config;
   const overflowQueues = createOverflowQueues(taskQueue);
@@ -104,42 +102,32 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   let eagerClient: OrderWorker['eagerClient'] | undefined;
   let metrics: MetricsSource | undefined;
   let running: Promise<void> | undefined;
-  /** Ends the background loops that run beside `workers`. */
-  let working: AbortController | undefined;
   let upkeep: Promise<unknown> | undefined;
 
   return {
     graceMs,
     checkStartup,
-    eagerClient: () => (working?.signal.aborted ? undefined : eagerClient?.()),
+    eagerClient: () => (stopping.signal.aborted ? undefined : eagerClient?.()),
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => areAll(workers, 'RUNNING'),
     run: async () => {
       metrics = await sdkMetrics((telemetryOptions) =>
         installRuntime(logger, telemetryOptions, isExpectedWarning),
       );
-      await untilUsable();
-      const connection = await connect();
-      while (!stopping.signal.aborted) {
-        await work(connection);
-        await untilUsable();
-      }
+      // A worker that cannot write its database would charge the card, and leave the order open.
+      while ((await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
+      await work(await connect());
     },
     stop: async () => {
       stopping.abort();
-      stopWorking();
+      for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
       await Promise.race([running, stopped(workers)]);
       await upkeep;
       await Promise.all([pool.end(), closeClient()]);
     },
   };
 
-  /** A worker that cannot write its database would charge the card, and leave the order open. */
-  async function untilUsable(): Promise<void> {
-    while ((await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
-  }
-
-  /** Takes work until `stopWorking`. */
+  /** Takes work until `stop`. */
   async function work(connection: NativeConnection): Promise<void> {
     const options = await workerOptions(config, logger, {
       orders,
@@ -159,17 +147,12 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
         Worker.create({ ...one, connection, namespace, shutdownGraceTime: graceMs }),
       ),
     );
-    // The level may have risen while Temporal was down.
-    await untilUsable();
-    if (stopping.signal.aborted) return;
-    working = new AbortController();
-    const { signal } = working;
+    const { signal } = stopping;
+    if (signal.aborted) return;
     // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
     if (config.workerVersion === undefined)
       eagerClient = eagerClientOn(connection, client, config.stepExecution);
-    running = Promise.all(workers.map((one) => one.run())).then(async () => {
-      if (stopping.signal.aborted) await connection.close();
-    });
+    running = Promise.all(workers.map((one) => one.run())).then(() => connection.close());
     upkeep = Promise.all([
       keepRegistering(client.connection, namespace, logger, signal),
       watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, signal),
@@ -178,11 +161,6 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     ]);
     logger.info({ taskQueue, namespace }, 'worker is running');
     await Promise.all([running, upkeep]);
-  }
-
-  function stopWorking(): void {
-    working?.abort();
-    for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
   }
 
   /** Retries until it connects, because the worker may start before Temporal. */

@@ -9,9 +9,9 @@ import type { OrderSaga } from './order-saga.js';
  * order-saga.ts declares the steps. `step` and `compensate` are in src/saga/workflow/saga.ts.
  */
 export async function placeOrder(start: SagaStart<Order>): Promise<SagaOutcome> {
+  const saga: OrderSaga = openSaga(orderSaga, start);
   const { items, ...charge } = start.input;
   const { orderId } = charge;
-  const saga: OrderSaga = openSaga(orderSaga, start);
   try {
     await saga.step('check', (name) => ({ orderId, name })); // each of ORDER_CHECKS
     await saga.step('payment', charge); // chargePayment; waits for 3-D Secure

@@ -20,7 +20,7 @@ type EveryField = {
 /** Fills in the defaults. The fingerprint is of the body without them. */
 export function orderOf(
   body: PlaceOrderBody,
-  { orderId, tenant, responseVersion }: Pick<EveryField, 'orderId' | 'tenant' | 'responseVersion'>,
+  { orderId, tenant }: Pick<Order, 'orderId' | 'tenant'>,
   rules: OrderRules,
 ): Order {
   return withoutUndefined({
@@ -36,7 +36,7 @@ export function orderOf(
     capture: rules.payments.capture === 'manual' ? 'manual' : undefined,
     checks: unlessEmpty(activeNames(rules.shopServices.check)),
     customSteps: unlessEmpty(activeNames(rules.shopServices.custom)),
-    responseVersion,
+    responseVersion: 2,
   });
 }
 

@@ -7,7 +7,7 @@ import { returnsGoods } from '../../domain/refund.js';
 import type { Refund } from '../../domain/refund.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { Problem } from '../../platform/http/problem.js';
-import { API_PROBLEMS, invalid, UNTIL_UPGRADE } from '../problems.js';
+import { API_PROBLEMS, invalid } from '../problems.js';
 import { inFieldOrder } from '../schemas/items.js';
 
 export interface RefundAsked {
@@ -16,14 +16,10 @@ export interface RefundAsked {
   readonly items?: readonly OrderItem[];
 }
 
+/** The capabilities of the two services. */
 export interface RefundSupport {
-  /** The capabilities of the two services. */
   readonly hasRefunds: boolean;
   readonly hasReturns: boolean;
-  /** Whether every worker knows the refund workflow. */
-  readonly knowsRefunds: boolean;
-  /** Whether every process knows `items` and the amount 0. A worker that does not would release all units. */
-  readonly knowsReturns: boolean;
 }
 
 /** Fills in what the request leaves open. @param order without this refund, here and below. */
@@ -59,10 +55,7 @@ export function whyNotRefundable(
     (asked.amount === 0 || returnsGoods(refund));
   if (isOnlyGoods) return whyNotReturnable(refund, order, support);
 
-  const unsupported = API_PROBLEMS['refunds-not-supported'];
-  if (!support.hasRefunds) return new Problem(unsupported, { fields });
-  if (!support.knowsRefunds)
-    return new Problem(unsupported, { fields, detail: `Refunds are off ${UNTIL_UPGRADE}` });
+  if (!support.hasRefunds) return new Problem(API_PROBLEMS['refunds-not-supported'], { fields });
   const { remainder: refundable, amountKept, dispute } = order.money;
   if (order.decision !== null && rulesOutRefunds(dispute))
     return new Problem(API_PROBLEMS['order-disputed'], { fields });
@@ -80,9 +73,9 @@ export function whyNotRefundable(
 }
 
 function whyNotReturnable(
-  { orderId, amountMinor, items }: Refund,
+  { orderId, items }: Refund,
   { returnable }: OrderRow,
-  { hasReturns, knowsReturns }: RefundSupport,
+  { hasReturns }: RefundSupport,
 ): Problem | undefined {
   const excess = withoutUnits(items ?? [], returnable);
   if (excess.length > 0 || returnable.length === 0) {
@@ -95,10 +88,6 @@ function whyNotReturnable(
       detail: `${flaw}, counting pending returns. No money has moved.`,
     });
   }
-  const unsupported = API_PROBLEMS['returns-not-supported'];
-  if (items !== undefined && !hasReturns) return new Problem(unsupported, { fields: { orderId } });
-  if (knowsReturns || (items === undefined && amountMinor > 0)) return undefined;
-  const detail =
-    'A return of some units, or without money, is off until an operator has run "order-saga upgrade".';
-  return new Problem(unsupported, { fields: { orderId }, detail });
+  if (items === undefined || hasReturns) return undefined;
+  return new Problem(API_PROBLEMS['returns-not-supported'], { fields: { orderId } });
 }

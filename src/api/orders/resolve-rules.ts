@@ -13,7 +13,6 @@ import type { OrderRow } from '../../orders/store/order-rows.js';
 import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { Problem } from '../../platform/http/problem.js';
-import type { FeatureCheck } from '../../platform/postgres/upgrade-level.js';
 import type { Intervention } from '../../saga/model/index.js';
 import { API_PROBLEMS } from '../problems.js';
 import { madeAs } from './resolve-warnings.js';
@@ -30,26 +29,11 @@ export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | un
   throw new Problem(API_PROBLEMS['paid-outside-refused'], { detail, fields: { orderId } });
 }
 
-/** @returns the field to add to the resolve. */
-export async function termsFor(
-  { order, isStale }: PaymentRead,
-  paidOutside: boolean,
-  isOn: FeatureCheck,
-): Promise<{ readonly terms?: ResolveTerms }> {
-  const followsCall = paidOutside && (await isOn('paidOutsideFollowsCall'));
-  if (await isOn('resolveTerms'))
-    return {
-      terms: {
-        view: order.payment?.view ?? null,
-        ...(isStale && { isStale }),
-        ...(paidOutside && { paidOutside }),
-        ...(followsCall && { followsCall }),
-      },
-    };
-  if (paidOutside)
-    refusePaidOutside(order, 'It is off until an operator has run "order-saga upgrade".');
-  return {};
-}
+export const termsFor = ({ order, isStale }: PaymentRead, paidOutside: boolean): ResolveTerms => ({
+  view: order.payment?.view ?? null,
+  ...(isStale && { isStale }),
+  ...(paidOutside && { paidOutside, followsCall: true }),
+});
 
 /** A repeat of a resolve stores nothing, so it must not seem to have changed which way the money goes. */
 export const isAsStored = (stored: Intervention | undefined, paidOutside: boolean): boolean =>

@@ -10,8 +10,6 @@ import { createClientStore } from '../../platform/client-store.js';
 import { limitsOf } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import type { MetricsSource } from '../../platform/metrics/route.js';
-import type { LevelGuard } from '../../platform/postgres/level-guard.js';
-import { featureCheck } from '../../platform/postgres/upgrade-level.js';
 import type { OutcomeFeed } from '../../saga/postgres/index.js';
 import { createAuthentication } from '../hooks/auth.js';
 import { publicAddresses } from '../hooks/public-url.js';
@@ -24,7 +22,6 @@ export interface ApiDependencies {
   readonly logger: FastifyBaseLogger;
   readonly pool: pg.Pool;
   readonly outcomes: OutcomeFeed;
-  readonly levelGuard?: LevelGuard;
   readonly client: Client;
   readonly eagerClient?: (() => Client | undefined) | undefined;
   /** The metrics of a worker in this process. */
@@ -52,7 +49,6 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const { mirror, updates } = bindMirror({ config, logger, pool, namespace, orders, refunds });
   return {
     ...dependencies,
-    isOn: featureCheck(pool),
     limits,
     authentication,
     orders,

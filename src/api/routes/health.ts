@@ -68,22 +68,18 @@ export function addHealthRoutes(app: HttpApp, context: RouteContext): void {
     () => ({ status: 'alive' as const }),
   );
 
-  addStartupRoute(
-    app,
-    createStartupCheck(context.pool, 'orders', context.logger, context.levelGuard),
-    {
-      config: { access: 'public', limitBy: 'none', noStore: true },
-      schema: {
-        operationId: 'readStartup',
-        tags: ['server'],
-        summary: 'Check that the process has reached its migrated database',
-        response: {
-          200: jsonResponse('It has. An outage does not change this response.', Startup),
-        },
-        problems: ['not-ready'],
+  addStartupRoute(app, createStartupCheck(context.pool, 'orders', context.logger), {
+    config: { access: 'public', limitBy: 'none', noStore: true },
+    schema: {
+      operationId: 'readStartup',
+      tags: ['server'],
+      summary: 'Check that the process has reached its migrated database',
+      response: {
+        200: jsonResponse('It has. An outage does not change this response.', Startup),
       },
+      problems: ['not-ready'],
     },
-  );
+  });
 
   const attributes = remembered(() => checkSearchAttributes(context), REMEMBER_ATTRIBUTES);
   const worker = remembered(() => checkWorker(context, isRecent), REMEMBER_WORKER);

@@ -120,7 +120,7 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
 
 /** Resolves the payment's stuck compensation, or settles `money-kept`. */
 async function resolvePayment(
-  { orders, payments, mirror, isOn }: RouteContext,
+  { orders, payments, mirror }: RouteContext,
   stored: OrderRow,
   by: Pick<Intervention, 'who' | 'operator' | 'why'>,
   paidOutside: boolean,
@@ -128,7 +128,7 @@ async function resolvePayment(
   // A resolve covers only the money that the provider is known to hold by now.
   const read = await payments.tryRead(stored);
   const { order } = read;
-  const command = { ...by, ...(await termsFor(read, paidOutside, isOn)) };
+  const command = { ...by, terms: termsFor(read, paidOutside) };
   if (order.status === 'cancelled') {
     if (!(await mirror.settle(order, command))) throw notStuck(order);
   } else {

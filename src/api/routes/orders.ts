@@ -40,7 +40,7 @@ const OUTCOME_SLUGS = [...new Set(Object.values(OUTCOME_PROBLEMS).map(({ slug })
 
 /** `POST /orders` and `GET /orders/{orderId}`. */
 export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, orders, readOrder, documents, payments, isOn, config: rules } = context;
+  const { authentication, orders, readOrder, documents, payments, config: rules } = context;
 
   app.post(
     '/orders',
@@ -81,13 +81,11 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
     async (request, reply) => {
       const { body } = request;
       requireDistinctSkus(body.items);
-      const detail = await exceededLimit(body, rules, orders, isOn);
+      const detail = exceededLimit(body, rules);
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
-      const responseVersion = (await isOn('responseVersion2')) ? 2 : undefined;
-      const inputOf = (id: string): Order =>
-        orderOf(body, { orderId: id, tenant, responseVersion }, rules);
+      const inputOf = (id: string): Order => orderOf(body, { orderId: id, tenant }, rules);
       // The key becomes the workflow ID in src/saga/client/start/key.ts. "One order in the source", in
       // docs/architecture.md, follows this call to Temporal, to the services and back.
       return reply.startOnce(orders, inputOf, {

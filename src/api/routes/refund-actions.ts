@@ -20,7 +20,7 @@ import {
   whyNotStuckRefund,
 } from '../orders/resolve-rules.js';
 import { refundWarning, warningField } from '../orders/resolve-warnings.js';
-import { API_PROBLEMS, invalid } from '../problems.js';
+import { API_PROBLEMS } from '../problems.js';
 import { closed, NoQuery, optional } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
 import {
@@ -103,9 +103,6 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       const refund = await readRefund(context, request);
       const operator = authentication.operatorOf(request) ?? '';
       const { step, why, who = operator, bulk } = request.body;
-      // A process of 0.2.0 or older would copy the retry without its terms.
-      if (bulk && !(await context.isOn('bulkRetries')))
-        throw invalid('body/bulk is off until an operator has run "order-saga upgrade".');
       const command = { step, who, operator, why, ...(bulk && { terms: BULK_TERMS }) };
       if (!(await refunds.signalOperator({ tenant, id: refund.refundId }, 'retry', command)))
         throw notStuck();
@@ -133,12 +130,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       const { step, why, who = operator, paidOutside = false } = request.body;
       if (paidOutside && (step === 'restock' || refund.amount === 0))
         refusePaidOutside(order, NO_MONEY);
-      const by = {
-        who,
-        operator,
-        why,
-        ...(await termsFor(read, paidOutside, context.isOn)),
-      };
+      const by = { who, operator, why, terms: termsFor(read, paidOutside) };
       if (paidOutside && refund.status === 'failed') {
         const settled = await context.mirror.settleRefund(order, refund, by, requireSettleable);
         return reply.code(202).send({ ...settled, ...warningField(read, refund.warning) });

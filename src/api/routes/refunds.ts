@@ -81,8 +81,7 @@ async function startRefund(
   request: RefundRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
-  const { authentication, readOrder, orders, refunds, refundStore, mirror, payments, config } =
-    context;
+  const { authentication, readOrder, refunds, refundStore, mirror, payments, config } = context;
   const { reason, who, ...asked } = request.body;
   requireConsistent(request.body);
   const stored = await readOrder(request, request.params.orderId);
@@ -98,8 +97,6 @@ async function startRefund(
   const support = {
     hasRefunds: config.payments.capabilities.includes('refunds'),
     hasReturns: config.inventoryCapabilities.includes('returns'),
-    knowsRefunds: !(await orders.options.legacy?.isRequired()),
-    knowsReturns: await context.isOn('returns'),
   };
 
   try {

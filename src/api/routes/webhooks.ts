@@ -25,7 +25,7 @@ export const ENDPOINT = '/webhook-endpoints/:endpointId';
 /** Lets a tenant manage its webhook endpoints. */
 export function addWebhookRoutes(
   app: HttpApp,
-  { authentication, config, pool, isOn }: RouteContext,
+  { authentication, config, pool }: RouteContext,
 ): void {
   const { tenantOf } = authentication;
   const endpoints = createEndpoints(pool);
@@ -39,12 +39,6 @@ export function addWebhookRoutes(
     if (target.credentials === undefined && !hasSameLogin(url, current)) {
       throw invalid(
         `body/url has ${MASK} in place of credentials, but none are stored for its server. Give the user name and password.`,
-      );
-    }
-    // Workers of 0.1.0 would not send them.
-    if (target.credentials && !(await isOn('webhookCredentials'))) {
-      throw invalid(
-        'body/url cannot have credentials until an operator has run "order-saga upgrade".',
       );
     }
     return target;

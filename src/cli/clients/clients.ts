@@ -4,7 +4,6 @@ import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/client-store.
 import type { Client, ClientToken } from '../../platform/client-store.js';
 import type { Config } from '../../platform/config.js';
 import { commandPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
-import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { digestOfToken, mintToken } from '../../platform/tokens.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { standaloneConfig } from '../command.js';
@@ -68,11 +67,6 @@ async function execute(terminal: Terminal, pool: pg.Pool, request: ClientsReques
   }
   const token = mintToken();
   if (request.name === 'add') {
-    if (limitsText(client) !== '' && (await levelOf(pool)) < LEVELS.limitedTokens) {
-      throw new Error(
-        'An older API would reject a limited token. Run "npx order-saga upgrade" first.',
-      );
-    }
     if (!(await store.add(client, digestOfToken(token)))) {
       throw new Error(`${labelOf(client)} already exists. Rotate its token, or revoke it first.`);
     }

@@ -4,12 +4,6 @@ import { DatabaseClient } from '../../platform/postgres/client.js';
 import { schemaRights, schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
 import { cureOf } from '../../platform/postgres/table-rights.js';
-import {
-  levelOf,
-  NEWEST_LEVEL,
-  refusalAt,
-  workflowVersionAt,
-} from '../../platform/postgres/upgrade-level.js';
 import { isBehindPooler } from '../../saga/postgres/index.js';
 import { failingEndpoints } from '../../webhooks/failing-endpoints.js';
 import { queryOf } from '../../webhooks/queue.js';
@@ -27,7 +21,7 @@ const MAX_NAMED_ENDPOINTS = 5;
 
 const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
-/** Checks the schema of each configured database, the upgrade level, the version and the clock of Postgres, and the webhook endpoints. */
+/** Checks the schema of each configured database, the version and the clock of Postgres, and the webhook endpoints. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
   const schemas = databasesOf(config).flatMap(([name, url]) =>
     // A service's database is optional, because another team may run the service.
@@ -49,30 +43,13 @@ export function postgresChecks(config: Config): readonly Promise<Check>[] {
       return skewResult('Postgres', skewMs, MAX_SKEW_MS);
     }),
   );
-  const version = check('workflow version', 'See "schema of orders".', () =>
-    withClient(config.databaseUrl, async (client) => {
-      const level = await levelOf(client);
-      const detail = `new orders start on version ${workflowVersionAt(level)}, at upgrade level ${level}`;
-      const refusal = refusalAt(level);
-      if (refusal !== undefined)
-        return warn(
-          refusal,
-          'APIs and workers of this release take no work. Use the newer release, also for the CLI.',
-        );
-      if (level === NEWEST_LEVEL) return ok(detail);
-      return warn(
-        `${detail} of ${NEWEST_LEVEL}`,
-        'Once every API and worker runs this release: npx order-saga upgrade.',
-      );
-    }),
-  );
   const webhooks = check('webhook endpoints', 'See "schema of orders".', () =>
     withClient(config.databaseUrl, endpoints),
   );
   const server = check('version of Postgres', 'See "schema of orders".', () =>
     withClient(config.databaseUrl, serverVersion),
   );
-  return [...schemas, version, server, clock, webhooks];
+  return [...schemas, server, clock, webhooks];
 }
 
 /** There is a line only for a database that is not UTF8. The check of its schema reports one that cannot be read. */

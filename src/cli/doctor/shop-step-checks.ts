@@ -4,7 +4,6 @@ import type { ShopStepKind } from '../../domain/added-steps.js';
 import type { Config, Service } from '../../platform/config.js';
 import { callService } from '../../platform/downstream/client.js';
 import { activeNames, byPlannedName } from '../../platform/downstream/shop-services.js';
-import { levelOf, LEVELS } from '../../platform/postgres/upgrade-level.js';
 import { TIMEOUT_MS } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
@@ -16,18 +15,14 @@ const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
 /** The shortest hold on a major card lasts 4 days and 18 hours. */
 const SHORTEST_HOLD_SECONDS = 410_400;
 
-interface Stored {
-  readonly level: number;
-  /** The steps of the open orders. */
-  readonly planned: readonly string[];
-}
-
 export async function shopStepChecks(config: Config): Promise<readonly Check[]> {
   const services = [...byPlannedName(config.shopServices)].map(([name, service]) =>
     check(name, `Start the service at ${service.url}, or correct its URL.`, () => probe(service)),
   );
-  const stored = await readStored(config);
-  const settings = stored ? SHOP_STEP_KINDS.flatMap((kind) => ofSetting(config, kind, stored)) : [];
+  const planned = await readPlannedSteps(config);
+  const settings = planned
+    ? SHOP_STEP_KINDS.flatMap((kind) => ofSetting(config, kind, planned))
+    : [];
   return [...settings, ...ofWait(config), ...(await Promise.all(services))];
 }
 
@@ -38,7 +33,7 @@ function ofWait({ stepWaitSeconds, payments }: Config): Check[] {
   return [{ name: 'ORDER_STEP_WAIT_SECONDS', ...warn(detail, todo) }];
 }
 
-function ofSetting(config: Config, kind: ShopStepKind, { level, planned }: Stored): Check[] {
+function ofSetting(config: Config, kind: ShopStepKind, planned: readonly string[]): Check[] {
   const name = SHOP_SETTINGS[kind];
   const entries = config.shopServices[kind].map((service) => service.name);
   const active = activeNames(config.shopServices[kind]);
@@ -49,10 +44,6 @@ function ofSetting(config: Config, kind: ShopStepKind, { level, planned }: Store
     return [{ name, ...fail(`lacks ${missing.join(', ')}, which open orders need`, todo) }];
   }
   if (entries.length === 0) return [];
-  if (active.length > 0 && level < LEVELS.shopSteps) {
-    const detail = `needs level ${LEVELS.shopSteps}, so the API refuses new orders`;
-    return [{ name, ...fail(detail, 'Run: npx order-saga upgrade') }];
-  }
   const listed = entries.map((entry) => (active.includes(entry) ? entry : `${entry} (retired)`));
   return [{ name, ...ok(`${listed.join(', ')}; open orders need ${used.join(', ') || 'none'}`) }];
 }
@@ -66,10 +57,6 @@ async function probe(service: Service): Promise<Result> {
     : ok(`${service.url} responds`);
 }
 
-/** @returns undefined if Postgres cannot be read, which "schema of orders" reports. */
-function readStored(config: Config): Promise<Stored | undefined> {
-  return readOrders(config, async (reader, pool) => ({
-    planned: await reader.plannedSteps(),
-    level: await levelOf(pool),
-  })).catch(() => undefined);
-}
+/** @returns the steps of the open orders. Undefined if Postgres cannot be read, which "schema of orders" reports. */
+const readPlannedSteps = (config: Config): Promise<readonly string[] | undefined> =>
+  readOrders(config, (reader) => reader.plannedSteps()).catch(() => undefined);

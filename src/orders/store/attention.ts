@@ -12,15 +12,13 @@ import type { Limits, SagaDefinition } from '../../saga/model/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
+import { PLAN } from './plan.js';
 
 /** The time that a workflow gets, beyond the deadlines of its calls, to run its tasks and store its progress. */
 const MARGIN_MS = 15_000;
 
 /** What a service that returns only 429 gets. A backlog may take longer still, which an operator must see. */
 const DEADLINES_PER_STEP = 3;
-
-/** An order of the first release has no stored plan. It charges and reserves. */
-const VERSION_1_STEPS = 2;
 
 /**
  * If ANALYZE has sampled no open row, Postgres can estimate the `not in` of `orders_open` at a quarter of the table.
@@ -42,12 +40,12 @@ const asJson = (value: object): string => `${pg.escapeLiteral(JSON.stringify(val
 const WITHOUT_COMPENSATION = Object.keys(orderSaga.steps).filter((name) => !hasCompensation(name));
 
 /** How many compensations the order `o` has. */
-const COMPENSATIONS = `case when o.plan is null then ${VERSION_1_STEPS} else (
-  select count(*) from unnest(o.plan) as step where not ${asJson(WITHOUT_COMPENSATION)} ? ${declaredName('step')}) end`;
+const COMPENSATIONS = `(
+  select count(*) from unnest(${PLAN}) as step where not ${asJson(WITHOUT_COMPENSATION)} ? ${declaredName('step')})`;
 
 export const interval = (ms: number | string): string => `(${ms}) * interval '1 millisecond'`;
 
-/** The SQL of how long an order may wait at the step that it waits for. Only orders from level 5 store that. */
+/** The SQL of how long an order may wait at the step that it waits for. A stored step may lack `expiresAt`. */
 export function orderWaitMs(row: string, limits: Limits): string {
   const byStep = Object.keys(orderSaga.steps).map(
     (name) => [name, waitDeadlineMs(stepOf(orderSaga, name).wait, limits)] as const,
@@ -70,7 +68,7 @@ export function attentionOfOrder(limits: Limits, at = 'now()'): string {
   const allowedMs = `case
     when o.status = 'compensating' then ${COMPENSATIONS} * ${compensationMs}
     when ${isWaitingRow('o')} then ${orderWaitMs('o', limits)} + ${2 * stepMs}
-    else coalesce(cardinality(o.plan), ${VERSION_1_STEPS})::bigint * ${stepMs} + ${deadlineMs} end`;
+    else cardinality(${PLAN})::bigint * ${stepMs} + ${deadlineMs} end`;
   return valuesOf('o', 'compensation-stuck', allowedMs, at);
 }
 

@@ -16,13 +16,14 @@ import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder, orderWaitMs } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
+import { DEFAULT_PLAN } from './plan.js';
 import { PAYMENT_COLUMN, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
 import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
 const plannedEntries = (kind: ShopStepKind) =>
   derived((row): readonly string[] | undefined => {
-    const entries = entriesIn((row['plan'] ?? []) as string[], kind);
+    const entries = entriesIn(row['plan'] as string[], kind);
     return entries.length > 0 ? entries : undefined;
   });
 
@@ -41,9 +42,7 @@ const INPUT = mappingOf<Order>({
   paymentCustomer: optional('payment_customer'),
   returnUrl: optional('return_url'),
   description: optional('description'),
-  capture: derived((row) =>
-    (row['plan'] as string[] | null)?.includes('capture') ? 'manual' : undefined,
-  ),
+  capture: derived((row) => ((row['plan'] as string[]).includes('capture') ? 'manual' : undefined)),
   checks: plannedEntries('check'),
   customSteps: plannedEntries('custom'),
   responseVersion: column('response_version', (stored) => (stored === 2 ? 2 : undefined)),
@@ -67,6 +66,7 @@ export const ORDERS_TABLE: SagaTable<Order> = {
   name: 'orders',
   id: 'order_id',
   support: SUPPORT_TABLES,
+  defaultPlan: DEFAULT_PLAN,
   ...INPUT,
   columns: [...PRIVATE_FIELDS.columns, ...INPUT.columns],
 };

@@ -3,10 +3,10 @@ import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
 import type { Migrations } from '../../saga/postgres/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
+import { requireNoOlderProcess } from './older-processes.js';
 import { CONNECT_TIMEOUT_MS } from './pool.js';
 import { giveMissingRights, missingRights } from './table-rights.js';
 import type { MissingRights } from './table-rights.js';
-import { raiseLevel } from './upgrade-level.js';
 import { searchPathParameter } from './url.js';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
@@ -45,12 +45,9 @@ export async function migrate(
     throw new Error(`The database for ${database} can't be used: ${reasonOf(cause)}`, { cause });
   });
   try {
-    const applied = await applyMigrations(
-      client,
-      () => migrationsOf(database, client),
-      // No older process can be using a new database.
-      database === 'orders' ? () => raiseLevel(client) : undefined,
-    );
+    if (database === 'orders')
+      await requireNoOlderProcess(client, (await schemaVersions(database, client)).has);
+    const applied = await applyMigrations(client, () => migrationsOf(database, client));
     await giveMissingRights(client, await migrationsOf(database, client), FIRST_TABLES[database]);
     if (database === 'orders') await addOlderOrdersToSearch(client);
     return applied;

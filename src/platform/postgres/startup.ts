@@ -2,11 +2,9 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { within } from '../../util/within.js';
-import type { LevelGuard } from './level-guard.js';
 import { FIRST_TABLES, schemaVersions } from './migrate.js';
 import type { DatabaseName } from './migrate.js';
 import { isNotMigrated, isReadOnly } from './pool.js';
-import { levelOf, refusalAt } from './upgrade-level.js';
 
 /** An orchestrator's probe times out after a few seconds. */
 const TIMEOUT_MS = 2_000;
@@ -26,7 +24,7 @@ export class UnusableDatabase extends Error {}
 
 /**
  * Checks that a database takes writes and has every migration of this release. A newer schema passes, because old
- * processes run on during a rollout. A higher upgrade level does not.
+ * processes run on during a rollout.
  *
  * @throws UnusableDatabase
  */
@@ -47,11 +45,10 @@ async function obstacleOf(pool: pg.Pool, database: DatabaseName): Promise<string
       if (!isNotMigrated(error)) throw error;
     });
   const { has, newest } = await schemaVersions(database, pool);
-  if (has < newest) return `schema at version ${has} of ${newest}; run order-saga migrate`;
-  return database === 'orders' ? refusalAt(await levelOf(pool)) : undefined;
+  return has < newest ? `schema at version ${has} of ${newest}; run order-saga migrate` : undefined;
 }
 
-/** Resolves to why the process has not started yet. After the first undefined, only the level guard can fail it again. */
+/** Resolves to why the process has not started yet. After the first undefined, it never fails again. */
 export type StartupCheck = () => Promise<string | undefined>;
 
 /** Concurrent calls share one check, because probes have no rate limit. Each new cause is logged once. */
@@ -59,7 +56,6 @@ export function createStartupCheck(
   pool: pg.Pool,
   database: DatabaseName,
   logger: FastifyBaseLogger,
-  levelGuard?: LevelGuard,
 ): StartupCheck {
   let checking: Promise<string | undefined> | undefined;
   let logged: string | undefined;
@@ -70,8 +66,8 @@ export function createStartupCheck(
     logged = error.message;
     return error.message;
   };
-  return async () => {
+  return () => {
     checking ??= checkDatabase(pool, database).then(() => undefined, failed);
-    return (await within(TIMEOUT_MS, checking).catch(() => NO_RESPONSE)) ?? levelGuard?.refusal();
+    return within(TIMEOUT_MS, checking).catch(() => NO_RESPONSE);
   };
 }

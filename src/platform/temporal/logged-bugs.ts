@@ -1,4 +1,5 @@
 /** Finds the bugs in workflow and activity code among the SDK's warnings, which look like those of an outage. */
+import { OUTDATED_RUN } from '../../saga/model/index.js';
 import { headlineOf, isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.js';
 
 export interface Bug {
@@ -17,11 +18,10 @@ export interface LoggedFields {
 
 export function bugIn(message: string, fields: LoggedFields): Bug | undefined {
   const stack = stackOf(fields.error);
-  const found = (kind: Bug['kind'], trace: string): Bug => ({
-    kind,
-    headline: headlineOf(trace),
-    frames: ownFramesOf(trace),
-  });
+  const found = (kind: Bug['kind'], trace: string): Bug | undefined =>
+    trace.includes(OUTDATED_RUN)
+      ? undefined
+      : { kind, headline: headlineOf(trace), frames: ownFramesOf(trace) };
   // The SDK's native code reports any failed task, also one that does not replay, but only at its first attempt.
   if (message === 'Failing workflow task') {
     const { failure = '' } = fields;

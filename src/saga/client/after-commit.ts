@@ -25,8 +25,6 @@ export function bindAfterCommit<Input>(
     limits,
     prioritize,
     ...(retentionSeconds && { retentionSeconds }),
-    // No worker that takes no leases has this workflow.
-    isUpgraded: () => true,
   });
   const runtime = createRuntime(definition, options);
   return {

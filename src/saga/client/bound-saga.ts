@@ -1,5 +1,5 @@
 /**
- * What `bindSaga` and `bindWorkflow` return. A member that is added here is public for ever.
+ * What `bindSaga` and `bindWorkflow` return.
  * These are type aliases, because an interface is not assignable to `Record<string, unknown>`.
  */
 import type {
@@ -139,8 +139,6 @@ type Internals<Input> = {
   recover: (saga: OpenSaga<Input>, isRound?: boolean) => Promise<Recovered>;
 
   /** @internal */
-  planOf: (saga: SagaInstance<Input>) => readonly string[];
-  /** @internal */
   saveOutcome: (saga: SagaInstance<Input>, toSave: OutcomeToSave) => Promise<Decision>;
   /** @internal */
   saveResult: (workflowId: string, run: CompletedRun) => Promise<Decision>;
@@ -161,10 +159,10 @@ type Internals<Input> = {
     options?: HistoryOptions,
   ) => Promise<HistoryFacts>;
   /**
-   * Stores in the saga's row what its histories say. This is `storeHistoryFacts`, under its released name.
+   * Stores in the saga's row what its histories say.
    * @internal
    */
-  recall: (
+  storeHistoryFacts: (
     saga: Omit<SagaInstance, 'input'>,
     options?: HistoryOptions,
   ) => Promise<Changed | undefined>;

@@ -27,7 +27,7 @@ export function createOperatorActions<Input>(
   definition: SagaDefinition<Input>,
   { client, store }: SagaOptions<Input>,
   recover: (saga: OpenSaga<Input>) => Promise<Recovered>,
-  { storeHistoryFacts, leasedCalls }: HistorySync,
+  { storeHistoryFacts }: HistorySync,
   { sendActions }: Signals,
 ) {
   return {
@@ -75,8 +75,8 @@ export function createOperatorActions<Input>(
       if (isFinal(row.status)) return false;
       const { step, terms } = command;
       const request = { ...readOperatorCommand(command), step, action, ...(terms && { terms }) };
-      const add = async (isVerified: boolean): Promise<boolean> =>
-        store.stuckCalls.addAction(row, request, { leased: await leasedCalls(), isVerified });
+      const add = (isVerified: boolean): Promise<boolean> =>
+        store.stuckCalls.addAction(row, request, isVerified);
       // The row may come from a backup. A retry is harmless, but a resolve must know of a call that has succeeded since.
       const isStored =
         (action === 'retry' && (await add(false))) ||

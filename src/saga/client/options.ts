@@ -9,7 +9,6 @@ import type {
   SagaInstance,
   SagaOutcome,
   SagaRef,
-  SagaStart,
   StepExecution,
   StepRecord,
 } from '../common/index.js';
@@ -102,11 +101,6 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   /** Keyword search attributes besides the definition's, such as the ID of what the saga belongs to. */
   searchAttributes?(input: Input): Readonly<Record<string, string>>;
   /**
-   * Whether every worker has a release that takes leases, which 0.1.0 does not. A resolve then becomes final without
-   * waiting for a workflow. Default: false.
-   */
-  readonly isUpgraded?: () => boolean | Promise<boolean>;
-  /**
    * Lets the purge delete a saga's row, with its input, this long after its end. The row stays for as long as its key
    * replays the response or Temporal has its workflow. Default: rows are kept.
    */
@@ -115,22 +109,24 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   readonly sweep?: WaitSweep<Input> | undefined;
   /**
    * In a backlog, finishes the sagas that have begun before it begins others, and lets tenants take turns. A step's
-   * deadline then starts over if it passes in the task queue. It applies to new workflows, which workers of 0.2.0
-   * cannot always replay. Default: false.
+   * deadline then starts over if it passes in the task queue. It applies to new workflows. Default: false.
    */
   readonly prioritize?: boolean | (() => Promise<boolean>) | undefined;
   /**
    * Whether new workflows get the flag `isLevel5` of `SagaStart`.
    * @internal
    */
-  readonly isLevel5?: () => Promise<boolean>;
+  readonly isLevel5?: boolean;
   /**
    * Replaces `wait.deadlineSeconds`, by declared step. Only workflows with that flag get it.
    * @internal
    */
   readonly waitSecondsByStep?: Readonly<Record<string, number>>;
-  /** @internal */
-  readonly legacy?: LegacyWorkflows<Input>;
+  /**
+   * Reads a workflow input of an earlier version. With it, recovery replaces the open runs that have such an input.
+   * @internal
+   */
+  readonly sagaOfOutdatedInput?: (input: unknown, workflowId: string) => SagaInstance<Input>;
 }
 
 const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
@@ -147,13 +143,12 @@ const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
   stepExecution: 1,
   describe: 1,
   searchAttributes: 1,
-  isUpgraded: 1,
   retentionSeconds: 1,
   sweep: 1,
   prioritize: 1,
   isLevel5: 1,
   waitSecondsByStep: 1,
-  legacy: 1,
+  sagaOfOutdatedInput: 1,
   eagerClient: 1,
   onRequest: 1,
   aroundRecord: 1,
@@ -256,18 +251,4 @@ export function toStored({ status, headers = {}, body }: HttpResponse): StoredRe
     },
     body: isText ? body : JSON.stringify(body ?? null),
   };
-}
-
-/**
- * Lets sagas run on older workflow code under the same workflow types. Their rows have no plan.
- * @internal
- */
-export interface LegacyWorkflows<Input> {
-  /** The steps that the older code runs. */
-  readonly plan: readonly string[];
-  /** Whether new sagas must still use it, because older workers may be running. */
-  isRequired(): Promise<boolean>;
-  encode(start: SagaStart<Input>, isRepair: boolean): unknown;
-  /** @returns undefined if this is not a legacy input. */
-  decode(input: unknown, workflowId: string): SagaInstance<Input> | undefined;
 }

@@ -6,6 +6,7 @@ import {
   findStep,
   hasOptionalSteps,
   isOutcome,
+  isOutdatedInput,
   mergeSteps,
   repairWorkflowId,
   RESOLVED_BY_OPERATOR,
@@ -63,16 +64,15 @@ export function createOutcomes<Input>(
   { readHistories, storeHistoryFacts }: HistorySync,
   onCommit?: OnCommit<Input>,
 ) {
-  const { client, store, limits, legacy } = options;
-  const planOf = ({ plan }: SagaInstance<Input>): readonly string[] => plan ?? legacy?.plan ?? [];
+  const { client, store, limits, sagaOfOutdatedInput } = options;
   /** After a restore, a repeated request writes the row again, maybe with another input. The workflow's input counts. */
   const isIdDerived = options.deriveId !== undefined;
-  return { planOf, saveOutcome, saveResult, sagaOfRun, asStarted, restoreRows, readAfterReset };
+  return { saveOutcome, saveResult, sagaOfRun, asStarted, restoreRows, readAfterReset };
 
   async function saveOutcome(saga: SagaInstance<Input>, toSave: OutcomeToSave): Promise<Decision> {
     const outcome = await withFirstResult(saga, toSave.outcome);
     if (isIdDerived) await store.rewriteInput(saga);
-    const steps = toSave.steps ?? stepsAfter(definition, saga.id, planOf(saga), outcome);
+    const steps = toSave.steps ?? stepsAfter(definition, saga.id, saga.plan, outcome);
     return store.saveOutcome(saga, {
       ...toSave,
       outcome,
@@ -125,11 +125,11 @@ export function createOutcomes<Input>(
     return saveOutcome(saga, { ...toSave, report, steps });
   }
 
-  /** Derives the steps that the histories leave out. A legacy workflow's history lacks its local activities. */
+  /** Derives the steps that the histories leave out. That of an outdated run lacks its local activities. */
   function stepsOfEnded(
     saga: SagaInstance<Input>,
     outcome: SagaOutcome,
-    { recalled, actions, reason = '' }: HistoryFacts,
+    { recalled, actions, reason = '', isOutdated }: HistoryFacts,
   ): readonly StepRecord[] {
     const resolved = [
       ...actions.filter(({ action }) => action === 'resolve').map(({ step }) => step),
@@ -142,17 +142,17 @@ export function createOutcomes<Input>(
     const steps = stepsAfter(
       definition,
       saga.id,
-      planOf(saga),
+      saga.plan,
       isExplained ? cancelledOutcome(reason) : outcome,
       recalled,
     );
     if (!isExplained) return steps;
-    // Legacy code shows in the history only that a compensation was due. If nobody has resolved it, it has succeeded.
+    // The history of an outdated run shows only that a compensation was due. If nobody has resolved it, it has succeeded.
     const due = recalled
       .filter((step) => step.compensationState !== 'none')
       .map(({ name }) => name);
     const isDone = (name: string): boolean =>
-      saga.plan === null && !resolved.includes(name) && due.includes(name);
+      isOutdated && !resolved.includes(name) && due.includes(name);
     return steps.map((step) => ({
       ...step,
       compensationState: isDone(step.name) ? 'done' : 'none',
@@ -169,7 +169,10 @@ export function createOutcomes<Input>(
   /** Returns the saga as a run's input has it, with the plan that it was started with. */
   async function sagaOfRun(workflowId: string, runId: string): Promise<SagaInstance<Input>> {
     const { input, at } = await startOf(client, workflowId, runId);
-    const saga = legacy?.decode(input, workflowId) ?? (input as SagaStart<Input>);
+    const saga =
+      sagaOfOutdatedInput && isOutdatedInput(input)
+        ? sagaOfOutdatedInput(input, workflowId)
+        : (input as SagaStart<Input>);
     return { requestedAt: at.toISOString(), ...saga };
   }
 

@@ -10,6 +10,7 @@ import { createRecovery } from './recovery/recovery.js';
 import { createHistorySync } from './recovery/sync-from-history.js';
 import { createRecoveringStart } from './start/idempotent-start.js';
 import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
+import { createOutdatedCheck } from './temporal/outdated-check.js';
 import { lookUp } from './temporal/runs.js';
 import { createSignals } from './temporal/signals.js';
 import { workflowOptions } from './temporal/workflow-options.js';
@@ -20,11 +21,12 @@ export function createRuntime<Input>(
   options: SagaOptions<Input>,
   onCommit?: OnCommit<Input>,
 ): SagaRuntime<Input> {
-  const { client, store, legacy } = options;
+  const { client, store } = options;
   const histories = createHistorySync(definition, options);
-  const signals = createSignals(definition, options);
+  const isOutdated = createOutdatedCheck(options);
+  const signals = createSignals(definition, options, isOutdated);
   const outcomes = createOutcomes(definition, options, histories, onCommit);
-  const recover = createRecovery(definition, options, outcomes, histories, signals);
+  const recover = createRecovery(definition, options, outcomes, histories, signals, isOutdated);
   const startOrRecover = createRecoveringStart(definition.workflow, options, recover);
 
   return {
@@ -33,7 +35,7 @@ export function createRuntime<Input>(
     ...outcomes,
     ...createOperatorActions(definition, options, recover, histories, signals),
     recover,
-    recall: histories.storeHistoryFacts,
+    storeHistoryFacts: histories.storeHistoryFacts,
     readHistories: histories.readHistories,
     plannedSteps: histories.plannedSteps,
     releaseOtherRuns: signals.releaseOtherRuns,
@@ -46,16 +48,9 @@ export function createRuntime<Input>(
       row: RowOptions = {},
     ): Promise<StartResult> {
       const { tenant, workflowId } = request;
-      const isLegacy = await legacy?.isRequired();
       const requested = (id: string): SagaInstance<Input> => {
         const input = inputOf(id);
-        return {
-          tenant,
-          id,
-          workflowId,
-          input,
-          plan: isLegacy ? null : planFor(definition, input),
-        };
+        return { tenant, id, workflowId, input, plan: planFor(definition, input) };
       };
       return startOrRecover(request, operationOf(request, requested, row));
     },

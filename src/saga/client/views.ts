@@ -93,7 +93,7 @@ export function createViews<Input, Result>(saga: Rows<Input>, after: Rows<unknow
 
 function runViewOf(definition: SagaDefinition, row: SagaRow): RunView {
   // Another build may have planned steps that this one does not know.
-  const known = (row.plan ?? []).filter((name) => findStep(definition, name));
+  const known = row.plan.filter((name) => findStep(definition, name));
   const steps = withNotes(row.steps ?? pendingSteps(definition, row.id, known), row);
   const workflowError = isFinal(row.status) ? '' : row.stepNotes?.[WORKFLOW_NOTE]?.lastError;
   return { status: row.status, steps, ...(workflowError && { workflowError }) };

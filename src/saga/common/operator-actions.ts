@@ -1,6 +1,6 @@
 /**
  * An operator's action as it travels in signals and writes. Its identity is its content and how often that content has
- * occurred, because workers of 0.1.0 copy an action without any ID, and with a time of their own.
+ * occurred, because stored copies of an action have no ID, and may each have a time of their own.
  */
 import { readOperatorCommand } from './protocol.js';
 import type { OperatorAction } from './protocol.js';
@@ -9,7 +9,7 @@ import type { Intervention, StepRecord } from './state.js';
 /** A history carries only the latest actions of a step, so that each further one costs the same. Postgres has all. */
 const MAX_CARRIED = 20;
 
-/** Makes a stuck run read the row. The workflow code of 0.1.0 takes it for a retry, which is then not stored. */
+/** Makes a stuck run read the row. Some histories list it as a retry, which is never stored. */
 export const NO_ACTION = {
   action: 'retry',
   who: '',

@@ -12,8 +12,8 @@ export interface SagaRef {
 
 export interface SagaInstance<Input = unknown> extends SagaRef {
   readonly input: Input;
-  /** The step names at the time of the request. Null for a saga that runs on legacy workflow code. */
-  readonly plan: readonly string[] | null;
+  /** The step names at the time of the request. */
+  readonly plan: readonly string[];
   /**
    * ISO 8601. The date that its row gets if it has to be written again.
    * @internal
@@ -38,7 +38,6 @@ export type StepExecution = (typeof STEP_EXECUTIONS)[number];
 /** The input of a saga's workflow and of its repair. */
 export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly inputVersion: 2;
-  readonly plan: readonly string[];
   readonly record: RecordRef;
   readonly limits: Limits;
   /** True if the id was minted by the request that starts this workflow, so no earlier run can exist. */
@@ -55,8 +54,8 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
    */
   readonly isPrioritized?: boolean;
   /**
-   * The one flag for what workers of 0.3.0 cannot replay. Read it through the predicates in `../workflow/flags.ts`.
-   * Only the order app sets it, from its upgrade level 5.
+   * Only orders have it, because it makes compensations overlap. Read it through the predicates in
+   * `../workflow/flags.ts`.
    * @internal
    */
   readonly isLevel5?: boolean;
@@ -71,6 +70,20 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
    */
   readonly hasFixedDeadlines?: boolean;
 }
+
+/**
+ * Whether an input is of an earlier version, for which there is no workflow code. A later one belongs to a newer worker.
+ * @internal
+ */
+export const isOutdatedInput = (input: unknown): boolean =>
+  (Object(input) as { readonly inputVersion: number }).inputVersion < 2;
+
+/**
+ * The error of such a run's workflow tasks and calls.
+ * @internal
+ */
+export const OUTDATED_RUN =
+  'This run has an earlier input version. It makes no call, and recovery replaces it.';
 
 /** Tells an activity which saga and which run it works for. */
 export interface RunContext extends SagaRef {
@@ -120,9 +133,9 @@ export interface StepContext extends RunContext {
   readonly canStartOver?: boolean;
   /**
    * The error, if the saga's function for the activity's input has thrown. The attempt then fails without a call.
-   * The outer `saga` is empty in that case, so that a worker of 0.1.0, which ignores this field, makes no call either.
+   * In some histories, the outer `saga` is empty, and this one has its name.
    */
-  readonly inputError?: { readonly saga: string; readonly message: string };
+  readonly inputError?: { readonly saga?: string; readonly message: string };
 }
 
 /** What the worker makes of a step activity's return value. */
@@ -251,7 +264,7 @@ export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' |
   readonly step: string;
 }
 
-/** The payload of a signal whose action is stored. Workers of 0.1.0 read only its command. */
+/** The payload of a signal whose action is stored. */
 export interface OperatorAction extends Intervention {
   readonly step: string;
   /** Counts the step's actions with this content, from 1. 0 is no action, and only makes a stuck run read the row. */

@@ -162,3 +162,7 @@ export function withoutStaleErrors(step: StepRecord): StepRecord {
 /** Whether the call has succeeded, was rejected, or was resolved by an operator. It is not made again. */
 export const isSettled = (step: StepRecord, field: StateField): boolean =>
   ['done', 'resolved', 'refused'].includes(step[field]);
+
+/** Whether the call is stuck, and no operator has resolved it yet. */
+export const needsOperator = (step: StepRecord, field: StateField): boolean =>
+  step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');

@@ -45,6 +45,6 @@ export type {
   TypedSaga,
 } from '../common/index.js';
 /** @internal */
-export type { Overflow } from '../common/index.js';
+export type { Overflow, SagaInstance } from '../common/index.js';
 /** @internal */
-export { WORKFLOW_NOTE } from '../common/index.js';
+export { OUTDATED_RUN, WORKFLOW_NOTE } from '../common/index.js';

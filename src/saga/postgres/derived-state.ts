@@ -30,8 +30,6 @@ export interface Report {
   readonly actions?: readonly OperatorAction[];
   /** The steps whose call may have taken effect without saying so. */
   readonly inDoubt?: readonly string[];
-  /** Steps whose calls in flight all hold a lease. Workers of 0.1.0 take none. */
-  readonly leased?: readonly string[] | 'all';
   /** The run has ended, so its steps replace those that other runs have left open. */
   readonly isEnding?: boolean;
 }
@@ -49,16 +47,13 @@ export function deriveSteps(
   actions: readonly OperatorAction[],
   field: StateField,
 ): readonly StepRecord[] {
-  const { leased = [] } = report;
-  const confirmed = resolvedIn(report, field);
   const hasEnded = isFinal(row.status);
   return (hasEnded ? (row.steps ?? []) : reportedSteps(row, report, field)).map((reported) => {
     const { name } = reported;
     const call = calls.find(({ step }) => step === name);
-    const isLeased = leased === 'all' || leased.includes(name) || confirmed.includes(name);
     // After the end, only a late success changes a step.
     const isOpen = !hasEnded || reported[field] === 'resolved';
-    const step = call && isOpen ? withCall(reported, call, isLeased, field) : reported;
+    const step = call && isOpen ? withCall(reported, call, field) : reported;
     const interventions = actions.filter((one) => one.step === name).map(interventionOf);
     return interventions.length > 0 ? { ...step, interventions } : step;
   });
@@ -90,18 +85,13 @@ function reportedSteps(row: RowState, report: Report, field: StateField): StepRe
 }
 
 /** A result beats a resolve, and a resolve becomes final when no attempt is in flight. */
-function withCall(
-  reported: StepRecord,
-  call: StoredCall,
-  isLeased: boolean,
-  field: StateField,
-): StepRecord {
+function withCall(reported: StepRecord, call: StoredCall, field: StateField): StepRecord {
   const { outcomeUnknown, ...step } = mergeStep(reported, call.result ?? {});
   if (step[field] === 'resolved') return { ...step, ...(outcomeUnknown && { outcomeUnknown }) };
   if (isSettled(step, field) || (step[field] !== 'stuck' && !call.isBlocked)) return step;
   const error = call.isAbandoned && call.isBlocked ? ABANDONED : call.lastError;
   const failed = { ...step, ...(error !== null && { [ERROR_FIELDS[field]]: error }) };
-  const isResolved = call.isBlocked && isLeased && !call.isInFlight;
+  const isResolved = call.isBlocked && !call.isInFlight;
   if (!isResolved) return { ...failed, [field]: 'stuck' };
   return {
     ...failed,

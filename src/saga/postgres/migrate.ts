@@ -78,13 +78,11 @@ async function prepareVersions(client: pg.ClientBase, versions: string): Promise
  * Applies the pending versions in transactions, under a lock. Close the client after an error.
  *
  * @param locate called under the lock.
- * @param onCreated runs in the first transaction of an empty database.
  * @internal
  */
 export async function applyMigrations(
   client: pg.ClientBase,
   locate: () => Promise<Migrations>,
-  onCreated?: () => Promise<unknown>,
 ): Promise<readonly number[]> {
   const applied: number[] = [];
   for (;;) {
@@ -99,7 +97,6 @@ export async function applyMigrations(
     const next = nextVersion(has, later);
     // The migrator also checks the applied files against their stored checksums.
     applied.push(...(await migrator.migrate(String(next))).map(({ version }) => version));
-    if (has === 0) await onCreated?.();
     await client.query('commit');
     if (later.every((version) => version <= next)) return applied;
   }

@@ -52,7 +52,7 @@ type Wake = (notice: Notice) => void;
 /** The feeds of this process, which need not wait for the round trip through Postgres. */
 const listeners = new Set<Wake>();
 
-/** The connection's name must differ from "order-saga outcomes", which `order-saga upgrade` takes for an API of 0.1.0. */
+/** The connection's name must differ from "order-saga outcomes", for which `order-saga migrate` may refuse to run. */
 const DEFAULT_NAME = 'saga outcomes';
 
 /** Leaves time for the login after an address that does not respond. */

@@ -175,15 +175,14 @@ type Upkeep<Input> = {
   takeWaiting: (everySeconds: number, limit: number) => Rows<Input>;
   /**
    * The waiting sagas that are cancelled or past their deadline, and a few of the others.
-   * @param byStep the deadlines of declared steps, in place of `deadlineSeconds`.
+   * @param secondsByStep the deadlines of declared steps. A saga that waits at any other step is past its deadline.
    * @internal
    */
   suspectWaiting: (
     forSeconds: number,
-    deadlineSeconds: number,
+    secondsByStep: Readonly<Record<string, number>>,
     limit: number,
     onUnreadable?: OnUnreadable,
-    byStep?: Readonly<Record<string, number>>,
   ) => Rows<Input>;
   /** @internal */
   waitingAmong: (ids: readonly string[], onUnreadable?: OnUnreadable) => Rows<Input>;

@@ -16,7 +16,6 @@ import { createCalls } from './calls.js';
 import type { Ref } from './calls.js';
 import { resolvedIn } from './derived-state.js';
 import type { Report } from './derived-state.js';
-import { migrateIfMissing } from './migrate.js';
 import { announceOutcome, announceProgress } from './outcome-feed.js';
 import { prepared } from './prepared.js';
 import type { StoredResponse } from './records.js';
@@ -70,16 +69,11 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
   const { cancelReason, isForwardOnly = false } = definition;
   const field = persistentFieldOf(definition);
   const onNotifyError = (error: unknown): void => listener.onNotifyError?.(error);
-  const support = supportOf(table);
-  const calls = createCalls(support, definition.workflow);
+  const calls = createCalls(supportOf(table), definition.workflow);
   const writer = createStepWriter(definition, sql, calls);
-  // A program with support tables of its own need not call `migrate`.
-  const hasOwnTables = table.support !== undefined && table.support.calls === undefined;
-  const prepareTables = hasOwnTables ? migrateIfMissing(pool, support.calls) : undefined;
-  const open = async (): Promise<pg.Pool> => (await prepareTables?.()) ?? pool;
 
   const amend: Amend = async (ref, change, prepare) => {
-    const changed = await inTransaction(await open(), async (tx) => {
+    const changed = await inTransaction(pool, async (tx) => {
       const row = await writer.lock(tx, ref);
       return writer.write(tx, ref, row, { ...change, ...(await prepare?.(tx, row)) });
     });
@@ -87,7 +81,7 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
   };
 
   return {
-    stuckCalls: createStuckCalls(open, calls, amend, field),
+    stuckCalls: createStuckCalls(pool, calls, amend, field),
 
     /** Decides `undo`, unless `keep` was decided first. The first reason stays. */
     async decideToCompensate(
@@ -97,7 +91,7 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
       compensatedBy: string,
     ): Promise<Decision> {
       const change = { steps, reason, isAborting: true, runBy: compensatedBy };
-      const changed = await inTransaction(await open(), async (tx) => {
+      const changed = await inTransaction(pool, async (tx) => {
         const row = await writer.lock(tx, saga, valuesOf(saga));
         return row && writer.write(tx, saga, row, change);
       });
@@ -200,8 +194,8 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
 
   /** Ends a compensated or forward-only saga. @returns undefined if a resolved call is in flight. */
   async function endAfterCalls(saga: SagaInstance<Input>, write: OutcomeWrite) {
-    const report: Report = { ...write.report, steps: write.steps, leased: 'all', isEnding: true };
-    return inTransaction(await open(), async (tx) => {
+    const report: Report = { ...write.report, steps: write.steps, isEnding: true };
+    return inTransaction(pool, async (tx) => {
       const row = await lockBoth(tx, saga, write.record);
       const steps = await writer.stepsWith(tx, saga, row, report);
       const isInFlight =

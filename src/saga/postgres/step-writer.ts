@@ -92,7 +92,7 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
     report: Report,
   ): Promise<readonly StepRecord[]> {
     const known = await calls.read(tx, ref);
-    // A worker of 0.1.0 keeps its actions in the row alone.
+    // A stored row may list actions that their table lacks.
     const listed = [row?.steps, report.recalled, report.steps].flatMap((one) =>
       actionsIn(one ?? []),
     );
@@ -159,7 +159,7 @@ export function createStepWriter(definition: StoredSaga, sql: Statements, calls:
 const isUntouched = ({ state, compensationState }: StepRecord): boolean =>
   state === 'pending' && compensationState === 'none';
 
-/** Legacy workflow code copies an action without its terms. The signal has those that were first stored. */
+/** A history may have copies of an action without its terms. The signal has those that were first stored. */
 function withTerms(
   action: OperatorAction,
   signalled: readonly OperatorAction[] = [],

@@ -35,7 +35,7 @@ export function sagaStore<Input>(
   const sql = statementsFor(table);
   const retention = retentionStatements(table);
   const results = createResults(pool, definition.workflow);
-  const { records, leases } = supportOf(table);
+  const { records, leases, calls } = supportOf(table);
   const readRow = batchedRead<'tenant' | 'id', JoinedRow>(pool, ['tenant', 'id'], sql.read);
   const valuesOf = (saga: SagaInstance<Input>, extra?: Columns): unknown[] => {
     const columns = {
@@ -60,10 +60,9 @@ export function sagaStore<Input>(
     },
 
     async requireTables() {
-      if (table.support !== undefined) return;
       try {
         await pool
-          .query('select from saga_requests, saga_leases, saga_calls limit 0')
+          .query(`select from ${records}, ${leases}, ${calls} limit 0`)
           .catch(explainMissingTable);
       } catch (error) {
         if (error instanceof NotMigrated) throw error;
@@ -115,8 +114,8 @@ export function sagaStore<Input>(
 
     takeWaiting: (everySeconds, limit) => readAll(sql.waits.takeDue, [everySeconds, limit]),
 
-    suspectWaiting: (forSeconds, deadlineSeconds, limit, onUnreadable, byStep = {}) =>
-      readAll(sql.waits.suspect, [forSeconds, deadlineSeconds, limit, byStep], onUnreadable),
+    suspectWaiting: (forSeconds, secondsByStep, limit, onUnreadable) =>
+      readAll(sql.waits.suspect, [forSeconds, secondsByStep, limit], onUnreadable),
 
     waitingAmong: (ids, onUnreadable) => readAll(sql.waits.among, [ids], onUnreadable),
 

@@ -3,7 +3,7 @@ import type pg from 'pg';
 import { isFinal } from '../common/index.js';
 import type { Intervention, StateField, StepRecord } from '../common/index.js';
 import type { AttemptEnd, Calls, LeaseRequest, Ref, StoredAction } from './calls.js';
-import type { Report, RowState } from './derived-state.js';
+import type { RowState } from './derived-state.js';
 import type { Change, Changed } from './step-writer.js';
 
 export interface ActionRequest extends Omit<Intervention, 'at'> {
@@ -33,14 +33,10 @@ export type StuckCalls = {
   /**
    * Stores an operator's action on a stuck call. Once a call is resolved, it takes only a repeat of that resolve.
    *
-   * @param known `isVerified` is false if the histories could not be read, so that the row may be out of date.
+   * @param isVerified false if the histories could not be read, so that the row may be out of date.
    * @returns false if the call is not stuck.
    */
-  addAction(
-    ref: Ref,
-    request: ActionRequest,
-    known: Required<Pick<Report, 'leased'>> & { readonly isVerified: boolean },
-  ): Promise<boolean>;
+  addAction(ref: Ref, request: ActionRequest, isVerified: boolean): Promise<boolean>;
 
   /** Lists a saga's operator actions, oldest first. */
   actionsOf: (ref: Ref) => Promise<readonly StoredAction[]>;
@@ -48,27 +44,26 @@ export type StuckCalls = {
   markSignalled: (ref: Ref, action: StoredAction) => Promise<void>;
 };
 
-/** @param open returns the pool once the tables exist. */
 export function createStuckCalls(
-  open: () => Promise<pg.Pool>,
+  pool: pg.Pool,
   calls: Calls,
   amend: Amend,
   field: StateField,
 ): StuckCalls {
   return {
-    takeLease: async (ref, step, request) => calls.takeLease(await open(), ref, step, request),
+    takeLease: (ref, step, request) => calls.takeLease(pool, ref, step, request),
 
     releaseLease: (ref, step, end, planned) =>
-      amend(ref, { recalled: planned, leased: [step] }, async (tx) => {
+      amend(ref, { recalled: planned }, async (tx) => {
         await calls.releaseLease(tx, ref, step, end);
         return undefined;
       }),
 
-    async addAction(ref, request, { leased, isVerified }) {
-      // The actions that a worker of 0.1.0 has kept in the row alone come first.
+    async addAction(ref, request, isVerified) {
+      // A stored row may list actions that their table lacks. Those come first.
       await amend(ref, {});
       let isAccepted = false;
-      await amend(ref, { leased }, async (tx, row) => {
+      await amend(ref, {}, async (tx, row) => {
         const steps = row === undefined || isFinal(row.status) ? [] : (row.steps ?? []);
         const step = targetOf(steps, request, field);
         if (step === undefined) return undefined;
@@ -81,9 +76,9 @@ export function createStuckCalls(
       return isAccepted;
     },
 
-    actionsOf: async (ref) => (await calls.read(await open(), ref)).actions,
+    actionsOf: async (ref) => (await calls.read(pool, ref)).actions,
 
-    markSignalled: async (ref, action) => calls.markSignalled(await open(), ref, action),
+    markSignalled: (ref, action) => calls.markSignalled(pool, ref, action),
   };
 }
 

@@ -28,6 +28,11 @@ export interface SagaTable<Input> {
   readonly only?: string;
   /** Tables to use in place of the library's own. They need the same columns. */
   readonly support?: SupportTables;
+  /**
+   * The steps of a row whose `plan` is null.
+   * @internal
+   */
+  readonly defaultPlan?: readonly string[];
   toColumns(input: Input): Columns;
   fromRow(row: Columns): Input;
 }
@@ -36,7 +41,7 @@ export interface SupportTables {
   readonly records: string;
   readonly comparisons: string;
   readonly leases: string;
-  /** Without these two, the store uses `saga_actions` and `saga_calls`, and runs `migrate` if they are missing. */
+  /** Without these two, the store uses `saga_actions` and `saga_calls`, which `migrate` creates. */
   readonly actions?: string;
   readonly calls?: string;
   /**
@@ -104,7 +109,8 @@ export const columnsOf = ({ id, columns }: SagaTable<unknown>): string =>
   [id, ...columns, ...Object.values(STATE_COLUMNS)].map((column) => `o.${column}`).join(', ');
 
 /** @internal */
-export function toSagaRow<Input>(table: SagaTable<Input>, row: Columns): SagaRow<Input> {
+export function toSagaRow<Input>(table: SagaTable<Input>, stored: Columns): SagaRow<Input> {
+  const row = stored['plan'] === null ? { ...stored, plan: table.defaultPlan } : stored;
   if (row['created_at'] === null && row['updated_at'] === null) throw unreadableDates();
   const state = Object.entries(STATE_COLUMNS).map(([field, column]) => [field, row[column]]);
   const fields = { ...Object.fromEntries(state), id: row[table.id] } as SagaRow;

@@ -25,7 +25,7 @@ export function waitStatements(
   const lastCheck = 'greatest(checked_at, updated_at)';
   const waited = `(${lastCheck} - updated_at)`;
   const step = `split_part(jsonb_path_query_first(steps, '${WAITING_STEP}') ->> 'name', '${ITEM_SEPARATOR}', 1)`;
-  const deadline = `make_interval(secs => coalesce(($4::jsonb ->> ${step})::float8, $2))`;
+  const deadline = `make_interval(secs => coalesce(($2::jsonb ->> ${step})::float8, 0))`;
   return {
     /**
      * The pause doubles up to the interval. It is at least a sixtieth of the wait so far, so that a check that always

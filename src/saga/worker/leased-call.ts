@@ -53,7 +53,7 @@ export async function leaseCall(
   const { id, step: name, timeoutMs } = context;
   const field = persistentFieldOf(context);
   const stored = row?.steps?.find((step) => step.name === name);
-  const planned = saga.plannedSteps({ id, plan: row === undefined ? [name] : (row.plan ?? null) });
+  const planned = saga.plannedSteps({ id, plan: row?.plan ?? [name] });
   const settledIn = (state: Pick<OpenSaga, 'status' | 'steps'>): StepRecord | undefined =>
     stepsForRun(state, field).find((step) => step.name === name && isSettled(step, field));
 
@@ -65,9 +65,7 @@ export async function leaseCall(
     wasCalled: stored?.[field] === 'stuck',
   });
   if (!isLeased) {
-    const settled = settledIn(
-      await store.recordFacts(context, { recalled: planned, leased: [name] }),
-    );
+    const settled = settledIn(await store.recordFacts(context, { recalled: planned }));
     return settled === undefined ? retryIfInFlight(new CallInFlight()) : { settled };
   }
   return {
@@ -96,7 +94,10 @@ export async function recallRow(saga: SagaRuntime, context: StepContext, row: Ro
   if (row === undefined) await saga.restoreRows(workflowId);
   else if (needsAllRuns || !context.isFirstStart) {
     const options = { runId, repairOnly: !needsAllRuns };
-    const changed = await saga.recall({ ...context, plan: null, ...row }, options);
+    const changed = await saga.storeHistoryFacts(
+      { ...context, plan: [context.step], ...row },
+      options,
+    );
     return { ...row, ...changed };
   }
   return row ?? saga.options.store.read(context.tenant, context.id);

@@ -56,7 +56,8 @@ export function createStoreActivities(
       if ((await store.read(start.tenant, start.id)) === undefined)
         await saga.restoreRows(workflowId);
       // A signal sent through Temporal alone has not been checked against the histories.
-      else if (actions?.some(({ action }) => action === 'resolve')) await saga.recall(start);
+      else if (actions?.some(({ action }) => action === 'resolve'))
+        await saga.storeHistoryFacts(start);
       const stored = await store
         .recordStuck(start, steps, workflowId, actions)
         .catch(retryIfInFlight);

@@ -50,7 +50,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
     /**
      * Compensates an item whose siblings are stuck, without holding up the earlier steps. After one sibling it gets one
      * attempt, and after two it is stuck at once, and so retries in the background.
-     * Only the activity's options and input differ, so workers of any release replay it.
+     * Only the activity's options and input differ, so every history replays.
      */
     runInOutage: (name: string, stuckItems: number): Promise<StepResult> => {
       const call = persistentCall(name, false, { isPostponed: stuckItems > 1 });
@@ -115,8 +115,7 @@ export function sagaCalls(definition: SagaDefinition, start: SagaStart, progress
       // The activity is scheduled all the same, so that the history still replays after a fix.
       const thrower = definition.isForwardOnly ? 'input' : 'compensationInput';
       const message = `${thrower} of the step "${name}" threw: ${reasonOf(error)}`;
-      // The empty name makes a worker of 0.1.0, which does not know `inputError`, fail instead of calling the service.
-      change = { saga: '', inputError: { saga: context.saga, message: errorText(message) } };
+      change = { inputError: { message: errorText(message) } };
     }
     return withBegunPriority(
       start,

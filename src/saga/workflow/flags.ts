@@ -7,8 +7,5 @@ import type { SagaStart } from '../common/index.js';
 /** Whether a failing compensation holds up the next one only briefly. */
 export const hasHeadStarts = ({ isLevel5 }: SagaStart): boolean => Boolean(isLevel5);
 
-/** Whether a waiting step records when it expires. */
-export const recordsWaitExpiry = ({ isLevel5 }: SagaStart): boolean => Boolean(isLevel5);
-
 /** Whether a step starts over if a rate limit, or a late attempt, has used up its deadline. */
 export const outlastsRateLimits = ({ isLevel5 }: SagaStart): boolean => Boolean(isLevel5);

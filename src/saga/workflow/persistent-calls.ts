@@ -137,7 +137,7 @@ export function openPersistentCalls(
     const cause = messageOf(failure);
     progress.update(name, { [field]: 'stuck' }, { error: failure });
     progress.enter('needs_attention');
-    // Alerts match the second message, which has not changed since 0.1.0.
+    // Alerts match the second message, so it must not change.
     log.error(definition.isForwardOnly ? 'a step needs an operator' : 'an undo needs a person', {
       ...ids,
       step: name,

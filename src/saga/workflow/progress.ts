@@ -14,7 +14,9 @@ import {
   DEADLINE_ERROR,
   detailsOf,
   errorText,
+  isOutdatedInput,
   isWaiting,
+  OUTDATED_RUN,
   pendingSteps,
   stepOf,
   withoutStaleErrors,
@@ -46,7 +48,8 @@ export interface Progress {
 /**
  * Holds a run's state, and shows it in the query, the search attribute and the Web UI's current details.
  *
- * @throws TypeError if this build cannot run the saga. The task fails until a newer worker takes it.
+ * @throws TypeError if this build cannot run the saga. The task fails until a newer worker takes it, or until
+ * recovery replaces the run.
  */
 export function trackProgress(definition: SagaDefinition, start: SagaStart): Progress {
   const { inputVersion: version } = Object(start) as { readonly inputVersion?: number };
@@ -55,6 +58,8 @@ export function trackProgress(definition: SagaDefinition, start: SagaStart): Pro
       `${definition.workflow} is a saga, so it cannot be started as a plain workflow. Start it with bindSaga(…).submit, and terminate this run.`,
     );
   }
+  // The run must stay open. If it closed, its repair would cancel a healthy saga.
+  if (isOutdatedInput(start)) throw new TypeError(OUTDATED_RUN);
   if (version !== 2) throw new TypeError(`This build has no input version ${String(version)}.`);
   const pending = pendingSteps(definition, start.id, start.plan);
   const records = new Map(pending.map((step) => [step.name, step]));

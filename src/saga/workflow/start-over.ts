@@ -63,7 +63,7 @@ export function scheduleStep(
   { schedule, pause, now }: Scheduler = TEMPORAL,
 ): Promise<StepResult> {
   if (!start.isPrioritized) return schedule(first);
-  if (!outlastsRateLimits(start)) return scheduleBeforeLevel5(schedule, start, first);
+  if (!outlastsRateLimits(start)) return scheduleThroughTimeouts(schedule, start, first);
   const firstMs = now();
   /** For how long the service has returned only 429: what a worker has last reported, and the time since. */
   let stalledMs = 0;
@@ -163,8 +163,8 @@ export function scheduleStep(
   }
 }
 
-/** Starts a step over only after a timeout. Library users' sagas and orders from 0.3.0 take this path. */
-function scheduleBeforeLevel5(
+/** Starts a step over only after a timeout. Every saga without the flag takes this path. */
+function scheduleThroughTimeouts(
   schedule: Scheduler['schedule'],
   start: SagaStart,
   call: StepCall,
@@ -173,9 +173,14 @@ function scheduleBeforeLevel5(
   return schedule(call, (failed, error) => {
     const kind = timeoutKindOf(error);
     if (kind === 'queued')
-      return scheduleBeforeLevel5(schedule, start, asRepeat(failed), isLastChance);
+      return scheduleThroughTimeouts(schedule, start, asRepeat(failed), isLastChance);
     if (kind === 'failed' || isLastChance) throw error;
-    return scheduleBeforeLevel5(schedule, start, withBegunPriority(start, asRepeat(failed)), true);
+    return scheduleThroughTimeouts(
+      schedule,
+      start,
+      withBegunPriority(start, asRepeat(failed)),
+      true,
+    );
   });
 }
 

@@ -21,7 +21,6 @@ import {
 import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
 import type { SagaCalls } from './calls.js';
 import { applicationFailureOf } from './failures.js';
-import { recordsWaitExpiry } from './flags.js';
 import type { Progress } from './progress.js';
 
 /** Calls a step. @param isRepeat whether the step has been called before in this run. */
@@ -70,10 +69,8 @@ export function openWaits(
   ): Promise<StepResult> {
     if (!isPending(first.result)) return first;
     const waitingSince = progress.of(name).waitingSince ?? new Date().toISOString();
-    const expiry = recordsWaitExpiry(start) && {
-      expiresAt: new Date(Date.parse(waitingSince) + deadlineMsOf(name)).toISOString(),
-    };
-    progress.update(name, { waitingSince, ...expiry }, { reported: first.result });
+    const expiresAt = new Date(Date.parse(waitingSince) + deadlineMsOf(name)).toISOString();
+    progress.update(name, { waitingSince, expiresAt }, { reported: first.result });
     await calls.recordProgress(`Waiting: ${name}`);
     const timer = new CancellationScope();
     try {
@@ -105,7 +102,7 @@ export function openWaits(
     let isDown = false;
     for (;;) {
       const waitedMs = Date.now() - begunMs;
-      // Workers of 0.1.0 expect a timer here, so a wait with checks sets one that the deadline overtakes.
+      // Histories have a timer here, so a wait with checks sets one that the deadline overtakes.
       const isQuiet = isChecked && timer && !isDown && waitedMs >= FIRST_POLL_MS;
       const delayMs = isQuiet ? deadlineMsOf(name) : pollDelayMs(wait, waitedMs);
       await condition(() => isWoken || deadline.hasPassed, delayMs, {

@@ -82,7 +82,7 @@ export async function reconcileOnce(
     // Thousands of sagas may wait. Wait checks notice a lost workflow, so Temporal is asked only about suspects.
     const seconds = { ...declaredWaitSeconds(saga), ...saga.options.waitSecondsByStep };
     const suspects = hasWaitChecks
-      ? await store.suspectWaiting(untouchedSeconds, 0, MAX_SAGAS, onUnreadable, seconds)
+      ? await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable)
       : [];
     await recoverAll(saga, suspects);
     const open = await restoreLostRows(
@@ -142,8 +142,10 @@ export async function reconcileOnce(
   /** A reset can take the workflow of an ended saga back to where it waits for an operator, who can no longer act. */
   async function releaseEnded(saga: SagaRuntime, open: readonly SagaRef[]): Promise<void> {
     if (open.length === 0) return;
-    // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a wait that relies on checks.
-    const mayWait = saga.definition.isForwardOnly === true || saga.options.sweep !== undefined;
+    // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a wait that
+    // relies on checks, and an outdated run never ends by itself.
+    const { sweep, sagaOfOutdatedInput } = saga.options;
+    const mayWait = saga.definition.isForwardOnly || sweep || sagaOfOutdatedInput;
     const statuses: SagaStatus[] = mayWait ? ['confirmed', 'cancelled'] : ['cancelled'];
     const ended = await saga.options.store.withStatus(open, statuses);
     await pLimit(IN_FLIGHT).map(

@@ -9,12 +9,14 @@ import type { RecordRef, SagaDefinition, SagaOutcome } from '../../common/index.
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { SagaOptions } from '../options.js';
 import { callEngine } from '../temporal/calls.js';
+import type { OutdatedCheck } from '../temporal/outdated-check.js';
 import { lookUp, startWorkflow } from '../temporal/runs.js';
-import type { LookUp } from '../temporal/runs.js';
+import type { LookUp, RunningRun } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
 import { cancel, terminate } from '../temporal/stop.js';
 import { workflowOptions } from '../temporal/workflow-options.js';
 import type { Outcomes } from '../outcomes.js';
+import { createOutdatedRuns } from './outdated-runs.js';
 import { isStuck, MAX_PATIENT_TASK_ATTEMPTS } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';
 import { createRunningSync } from './sync-running.js';
@@ -26,7 +28,7 @@ export type Recovered =
   /** It had ended, and its outcome is stored now. */
   | 'saved'
   | 'repairing'
-  /** Temporal had no workflow for it. */
+  /** Temporal had no workflow for it, or only an outdated one. */
   | 'started'
   /** Its key belongs to another saga, so the row was deleted. */
   | 'unused'
@@ -44,9 +46,11 @@ export function createRecovery<Input>(
   outcomes: Outcomes<Input>,
   histories: HistorySync,
   signals: Signals,
+  isOutdated: OutdatedCheck,
 ) {
   const { client, store } = options;
   const syncRunning = createRunningSync(definition, options, histories, signals);
+  const outdatedRuns = createOutdatedRuns(definition, options, outcomes, histories);
 
   /** @param isRound whether the reconciler asks, which also syncs a running saga and its row. A request does not wait for that. */
   return async (saga: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
@@ -56,7 +60,10 @@ export function createRecovery<Input>(
     if (!isRound || recovered !== 'running') return recovered;
     const workflowId = found.kind === 'running' ? saga.workflowId : repairWorkflowId(saga.id);
     const run = found.kind === 'running' ? found : await lookUp(client, workflowId);
-    if (run.kind === 'running') await syncRunning(saga, workflowId, run);
+    if (run.kind !== 'running') return recovered;
+    // An outdated run still needs the actions that were stored while Temporal was down.
+    if (await isOutdated(workflowId, run)) await signals.sendActions(saga);
+    else await syncRunning(saga, workflowId, run);
     return recovered;
   };
 
@@ -76,6 +83,10 @@ export function createRecovery<Input>(
       const isOverruled =
         decision === 'undo' && (found.result as SagaOutcome).status === 'confirmed';
       return isOverruled ? repair(saga, found.memo) : 'saved';
+    }
+    if (await isOutdated(workflowId, found)) {
+      const migrated = await outdatedRuns.migrate(saga, found);
+      return migrated === 'terminated' ? repair(saga, found.memo) : migrated;
     }
     const mustCompensate = saga.cancelRequestedAt !== null || saga.decision === 'undo';
     // Frequent wakes keep a failing task's attempts low, but the note says how long it has failed.
@@ -117,10 +128,8 @@ export function createRecovery<Input>(
     const repairId = repairWorkflowId(saga.id);
     const earlier = await lookUp(client, repairId);
     if (earlier.kind === 'running') {
-      const isHopeless =
-        earlier.hasLostActivity === true ||
-        (await isStuck(client, repairId, earlier, MAX_PATIENT_TASK_ATTEMPTS));
-      if (!isHopeless || !(await terminate(client, repairId, earlier.runId))) return 'running';
+      if (!(await isHopeless(saga, earlier))) return 'running';
+      if (!(await terminate(client, repairId, earlier.runId))) return 'running';
     }
     if (earlier.kind === 'completed') {
       await outcomes.saveResult(repairId, earlier);
@@ -146,5 +155,14 @@ export function createRecovery<Input>(
       }),
     );
     return 'repairing';
+  }
+
+  /** Whether an open repair has to make way for a new one. */
+  async function isHopeless(saga: OpenSaga<Input>, run: RunningRun): Promise<boolean> {
+    const repairId = repairWorkflowId(saga.id);
+    if (await isOutdated(repairId, run)) return !(await outdatedRuns.waitsForOperator(saga, run));
+    return (
+      run.hasLostActivity === true || isStuck(client, repairId, run, MAX_PATIENT_TASK_ATTEMPTS)
+    );
   }
 }

@@ -7,6 +7,7 @@ import {
   detailsOf,
   END_FIELDS,
   findStep,
+  isOutdatedInput,
   isPending,
   isSettled,
   isStoredAction,
@@ -37,6 +38,8 @@ export interface RunFacts {
   readonly called: readonly string[];
   /** The cancel reason, if the run has aborted or a step was rejected. */
   readonly reason: string | undefined;
+  /** Whether the input is of an earlier version. */
+  readonly isOutdated: boolean;
 }
 
 /** An activity that calls a service. */
@@ -74,6 +77,7 @@ export async function readRunFacts(
   /** The number of local calls, by activity type. */
   const markers = new Map<string, number>();
   let reason: string | undefined;
+  let isOutdated = false;
   const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>
     decodePayload(client, run.workflowId, payloads?.[index], activityId);
 
@@ -82,8 +86,10 @@ export async function readRunFacts(
       for (const { name } of planned) inDoubt.add(name);
       break;
     }
-    const memo = event.workflowExecutionStartedEventAttributes?.memo?.fields?.['resourceId'];
+    const started = event.workflowExecutionStartedEventAttributes;
+    const memo = started?.memo?.fields?.['resourceId'];
     if (memo && (await decode([memo])) !== run.sagaId) return undefined;
+    if (started) isOutdated = isOutdatedInput(await decode(started.input?.payloads));
     await onScheduled(event);
     await onEnded(event);
     await onSignal(event);
@@ -96,6 +102,7 @@ export async function readRunFacts(
     inDoubt: [...inDoubt],
     called: [...called],
     reason,
+    isOutdated,
   };
 
   function update(name: string, change: Partial<StepRecord>): void {
@@ -204,7 +211,7 @@ export async function readRunFacts(
     return declared.size === 1 ? records[earlier] : undefined;
   }
 
-  /** A repair learns here of the actions from before its start. Version 1 nests the decision. */
+  /** A repair learns here of the actions from before its start. An outdated run nests the decision. */
   function onAborted(result: unknown): void {
     const { decision } = Object(result) as { decision?: unknown };
     const { reason: decided, dealtWith = [] } = Object(

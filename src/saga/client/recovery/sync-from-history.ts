@@ -36,13 +36,13 @@ export interface HistoryOptions {
 
 /** What the histories of all of a saga's runs say together. */
 export type HistoryFacts = Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> &
-  Pick<RunFacts, 'reason' | 'called'>;
+  Pick<RunFacts, 'reason' | 'called' | 'isOutdated'>;
 
 export type HistorySync = ReturnType<typeof createHistorySync>;
 
 export function createHistorySync<Input>(
   definition: SagaDefinition<Input>,
-  { client, store, legacy, isUpgraded }: SagaOptions<Input>,
+  { client, store }: SagaOptions<Input>,
 ) {
   /** The facts of recent runs, by run ID, least recently used first. A history only grows, so its length identifies it. */
   const cache = new Map<string, Pick<Run, 'events'> & { facts: Promise<RunFacts | undefined> }>();
@@ -51,10 +51,9 @@ export function createHistorySync<Input>(
     pendingSteps(
       definition,
       id,
-      (plan ?? legacy?.plan ?? []).filter((name) => findStep(definition, name)),
+      plan.filter((name) => findStep(definition, name)),
     );
-  const leasedCalls = async (): Promise<'all' | []> => ((await isUpgraded?.()) ? 'all' : []);
-  return { plannedSteps, leasedCalls, readHistories, storeHistoryFacts, syncResolves };
+  return { plannedSteps, readHistories, storeHistoryFacts, syncResolves };
 
   /** @throws EngineUnavailable, or the codec's error. What cannot be read may be a resolve. */
   async function readHistories(
@@ -80,6 +79,7 @@ export function createHistorySync<Input>(
           ? plannedSteps(saga).map(({ name }) => name)
           : all.flatMap(({ inDoubt }) => inDoubt),
       reason: all.find(({ reason }) => reason !== undefined)?.reason,
+      isOutdated: all.some(({ isOutdated }) => isOutdated),
     };
   }
 
@@ -90,17 +90,14 @@ export function createHistorySync<Input>(
   ): Promise<Changed | undefined> {
     const facts = await readHistories(saga, options);
     if (options.repairOnly && facts.recalled.length === 0) return undefined;
-    return store.recordFacts(saga, { ...facts, leased: await leasedCalls() });
+    return store.recordFacts(saga, facts);
   }
 
-  /**
-   * Makes the resolves of a saga without an open run final. A closed run may have received one that it could not store,
-   * and a worker of 0.1.0, which reads only the row, may run the repair.
-   */
+  /** Makes the resolves of a saga without an open run final. A closed run may have received one that it could not store. */
   async function syncResolves(saga: Saga & Pick<SagaRow, 'status'>): Promise<void> {
     const facts = await readHistories(saga);
     if (saga.status !== 'needs_attention' && facts.actions.length === 0) return;
-    await store.recordFacts(saga, { ...facts, leased: 'all' });
+    await store.recordFacts(saga, facts);
   }
 
   /** A caller that gives up on a long history leaves the read running, and the next one joins it. */

@@ -5,6 +5,7 @@ import {
   isSettled,
   isWaiting,
   MAX_STUCK_BACKOFF_MS,
+  needsOperator,
   persistentFieldOf,
   WORKFLOW_NOTE,
 } from '../../common/index.js';
@@ -25,8 +26,6 @@ export function createRunningSync<Input>(
   { sendActions, releaseIfWaiting }: Signals,
 ): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
   const field = persistentFieldOf(definition);
-  const needsOperator = (step: StepRecord): boolean =>
-    step[field] === 'stuck' && !step.interventions?.some(({ action }) => action === 'resolve');
   // After the longest backoff, the run has made an attempt by itself. If those fail, signals would only grow its history.
   const hasJustEnded = (step: StepRecord): boolean =>
     Date.now() - Date.parse(step[END_FIELDS[field]] ?? '') < MAX_STUCK_BACKOFF_MS;
@@ -54,14 +53,14 @@ export function createRunningSync<Input>(
     // After a reset or a restore of Temporal, a run can also be back in a wait that has ended.
     const hasWaited =
       sweep !== undefined &&
-      !steps.some((step) => isWaiting(step) || needsOperator(step)) &&
+      !steps.some((step) => isWaiting(step) || needsOperator(step, field)) &&
       steps.some(({ waitingSince }) => waitingSince);
     const release = (): Promise<boolean> =>
       releaseIfWaiting({ ...saga, workflowId }, settled, steps.some(isWaiting));
     const mayBeBehind = isIdle(run) && ((isLaterRun && settled.length > 0) || hasWaited);
     if (mayBeBehind && (await release())) return;
 
-    const hasNothingToAwait = !waits && !steps.some(needsOperator);
+    const hasNothingToAwait = !waits && !steps.some((step) => needsOperator(step, field));
     // A run that does nothing, although no call needs an operator, has missed a resolve.
     if (steps.some(({ interventions }) => interventions !== undefined))
       await sendActions(saga, isIdle(run) && hasNothingToAwait);

@@ -19,6 +19,8 @@ export interface Memo extends RecordRef {
   readonly resourceId: string;
   /** True if a repeated request started the workflow. That request counts as the first one. */
   readonly isRepeated?: boolean;
+  /** That of the run's input, which saves a read of the history. A stored memo may lack it. */
+  readonly inputVersion?: number | undefined;
 }
 
 export interface WorkflowStart extends Omit<WorkflowOptions, 'workflowId' | 'memo'> {
@@ -50,6 +52,7 @@ export type Found = {
         readonly isBackingOff?: boolean;
       }[];
       readonly hasLostActivity?: boolean;
+      readonly isCancelRequested?: boolean;
       /** Why the write of the saga's outcome keeps failing. */
       readonly writeError?: string | undefined;
       readonly searchAttributes?: Readonly<Record<string, unknown>>;
@@ -106,6 +109,39 @@ export async function startWorkflow(
     if (found.kind !== 'unknown') return found;
   }
   throw new EngineUnavailable(new Error('the workflow keeps being deleted'));
+}
+
+/**
+ * Terminates an open run and starts the next one, in one call. In a gap between the two, recovery would cancel the saga.
+ *
+ * @returns false if that run has closed in the meantime.
+ * @throws EngineUnavailable
+ */
+export async function replaceRun(
+  client: Client,
+  workflowId: string,
+  runId: string,
+  { workflowType, memo, ...options }: WorkflowStart,
+): Promise<boolean> {
+  // The call cannot name a run, and another process may have replaced this one already.
+  if ((await describeRun(client, workflowId, runId)).kind !== 'running') return false;
+  try {
+    await callEngine(client, () =>
+      client.workflow.start(workflowType, {
+        workflowTaskTimeout: WORKFLOW_TASK_TIMEOUT,
+        ...options,
+        workflowId,
+        memo: { ...memo },
+        // Temporal refuses REJECT_DUPLICATE here, and ALLOW_DUPLICATE would restart a saga that has just completed.
+        workflowIdReusePolicy: 'ALLOW_DUPLICATE_FAILED_ONLY',
+        workflowIdConflictPolicy: 'TERMINATE_EXISTING',
+      }),
+    );
+    return true;
+  } catch (error) {
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return false;
+    throw error;
+  }
 }
 
 /**
@@ -177,6 +213,7 @@ function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
   const attributes = typedSearchAttributes.getAll().map(({ key, value }) => [key.name, value]);
   return {
     taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0,
+    isCancelRequested: raw.workflowExtendedInfo?.cancelRequested === true,
     activities: (raw.pendingActivities ?? []).map(
       ({ expirationTime, nextAttemptScheduleTime }) => ({
         hasDeadline: Number(expirationTime?.seconds ?? 0) > 0,
@@ -192,9 +229,10 @@ function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
 }
 
 function memoOf({ memo, workflowId }: WorkflowExecutionDescription): Memo {
-  const { tenant, scope, keyDigest, requestHash, resourceId } = memo ?? {};
+  const { tenant, scope, keyDigest, requestHash, resourceId, isRepeated, inputVersion } =
+    memo ?? {};
   const parts = { tenant, scope, keyDigest, requestHash, resourceId };
   if (Object.values(parts).every((part) => typeof part === 'string'))
-    return { ...parts, isRepeated: memo?.['isRepeated'] === true } as unknown as Memo;
+    return { ...parts, isRepeated: isRepeated === true, inputVersion } as unknown as Memo;
   throw new Error(`The memo of the workflow ${workflowId} names no idempotency record.`);
 }

@@ -15,10 +15,6 @@ import type { WorkflowStart } from './runs.js';
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';
 
-/** Whether a new workflow can rely on wait checks. The reconciler of 0.1.0 marks rows so that they never come due. */
-const canCheckWaits = async <Input>({ sweep, isUpgraded }: SagaOptions<Input>): Promise<boolean> =>
-  sweep !== undefined && ((await isUpgraded?.()) ?? true);
-
 /** The fairness key is a digest, because Temporal allows it 64 bytes and no codec encrypts it. */
 const priorityOf = (tenant: string, followsEarlierWork: boolean): Priority => ({
   fairnessKey: digestOf(tenant).slice(0, 16),
@@ -63,16 +59,13 @@ export async function workflowOptions<Input>(
   { scope, keyDigest, requestHash }: RecordRef,
   { isRepair = false, isFirstStart = false, isCancelled = false },
 ): Promise<WorkflowStart> {
-  const { taskQueue, limits, legacy, stepExecution, prioritize } = options;
+  const { taskQueue, limits, stepExecution, sweep, prioritize, isLevel5 } = options;
   const waitSecondsByStep = {
     ...options.waitSecondsByStep,
     ...storedWaits(definition, steps ?? []),
   };
-  const isSwept = await canCheckWaits(options);
   const isPrioritized = typeof prioritize === 'function' ? await prioritize() : prioritize;
-  const isLevel5 = await options.isLevel5?.();
-  const isLocal =
-    stepExecution === 'local' && plan !== null && !isRepair && allowsLocalSteps(definition);
+  const isLocal = stepExecution === 'local' && !isRepair && allowsLocalSteps(definition);
   const record = { tenant, scope, keyDigest, requestHash };
   const start: SagaStart<Input> = {
     inputVersion: 2,
@@ -80,13 +73,13 @@ export async function workflowOptions<Input>(
     id,
     workflowId,
     input,
-    plan: plan ?? [],
+    plan,
     record,
     limits,
     isFirstStart,
     isCancelled,
     ...(isLocal && { stepExecution }),
-    ...(isSwept && { isSwept }),
+    ...(sweep && { isSwept: true }),
     ...(isPrioritized && { isPrioritized }),
     ...(isLevel5 && { isLevel5, waitSecondsByStep }),
     ...(createdAt && { requestedAt: new Date(createdAt).toISOString() }),
@@ -103,8 +96,8 @@ export async function workflowOptions<Input>(
     ...(isPrioritized && {
       priority: priorityOf(tenant, isRepair || definition.isForwardOnly === true),
     }),
-    args: [plan === null ? legacy?.encode(start, isRepair) : start],
-    memo: { ...record, resourceId: id },
+    args: [start],
+    memo: { ...record, resourceId: id, inputVersion: start.inputVersion },
     typedSearchAttributes: Object.entries(attributes).map(([name, value]) => ({
       key: defineSearchAttributeKey(name, 'KEYWORD'),
       value,
