@@ -37,7 +37,7 @@ export async function createHistoryFolder(root: URL, release: string) {
       process.stdout.write(`${name}: the same as ${file}\n`);
       return;
     }
-    const json = JSON.stringify(history, withoutMachine, 2);
+    const json = JSON.stringify(history, withoutMachine);
     await writeFile(new URL(`${release}/${name}.json`, root), `${json}\n`);
     process.stdout.write(`${name}: ${history.events.length} events\n`);
   };
