@@ -1,7 +1,6 @@
 /** Reads an order's event stream. It uses `fetch`, because `EventSource` cannot send a token. */
 import { isRejection, readResponse } from './connection.js';
 import type { Connection } from './connection.js';
-import { completeOrder } from './documents.js';
 import { OrderSagaError, problemOf, problemText, slugOf } from './errors.js';
 import {
   certificateProblem,
@@ -107,7 +106,7 @@ async function* connectOnce(
       text = blocks.pop() ?? '';
       for (const block of blocks) {
         const [id, data] = [field('id', block), field('data', block)];
-        if (id && data) yield { id, order: completeOrder(JSON.parse(data) as Order) };
+        if (id && data) yield { id, order: JSON.parse(data) as Order };
       }
     }
   } catch (cause) {

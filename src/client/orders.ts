@@ -1,5 +1,4 @@
 import type { Connection } from './connection.js';
-import { completeOrder } from './documents.js';
 import { finalProblemOf } from './final-outcome.js';
 import { followOrder, hasEnded } from './follow-order.js';
 import type { WatchOptions } from './follow-order.js';
@@ -49,7 +48,7 @@ export class Orders {
     // The API ignores the case of the ID.
     const read = ({ status, json }: Api.ApiResponse): Order | undefined =>
       status === 200 && String(json['orderId']).toLowerCase() === orderId.toLowerCase()
-        ? completeOrder(json as Order)
+        ? (json as Order)
         : undefined;
     return this.#api.call({ path: orderPath(orderId), read }, options);
   }
@@ -79,11 +78,8 @@ export class Orders {
     for (const [name, value] of Object.entries(params)) {
       if (value !== undefined && value !== null) query.set(name, String(value));
     }
-    const read = ({ status, json }: Api.ApiResponse): Api.OrderPage | undefined => {
-      if (status !== 200 || !Array.isArray(json['orders'])) return undefined;
-      const page = json as unknown as Api.OrderPage;
-      return { ...page, orders: page.orders.map(completeOrder) };
-    };
+    const read = ({ status, json }: Api.ApiResponse): Api.OrderPage | undefined =>
+      status === 200 && Array.isArray(json['orders']) ? (json as unknown as Api.OrderPage) : undefined;
     return this.#api.call({ path: `/orders?${query.toString()}`, read }, options);
   }
 

@@ -1,6 +1,4 @@
 import type { Connection } from './connection.js';
-import { completeRefund } from './documents.js';
-import { Orders } from './orders.js';
 import { orderPath, refundPath } from './paths.js';
 import type { Refund } from './schemas.js';
 import { backoffMs, pause } from './timing.js';
@@ -17,8 +15,7 @@ export class Refunds {
   async get(orderId: string, refundId: string, options: CallOptions = {}): Promise<Refund> {
     const read = ({ status, json }: ApiResponse): Refund | undefined =>
       status === 200 && json['refundId'] === refundId ? (json as Refund) : undefined;
-    const refund = await this.#api.call({ path: refundPath(orderId, refundId), read }, options);
-    return this.#complete(refund, options);
+    return this.#api.call({ path: refundPath(orderId, refundId), read }, options);
   }
 
   /** An order's refunds, oldest first. */
@@ -46,14 +43,6 @@ export class Refunds {
   async #list(path: string, options: CallOptions): Promise<readonly Refund[]> {
     const read = ({ status, json: { refunds } }: ApiResponse): Refund[] | undefined =>
       status === 200 && Array.isArray(refunds) ? refunds : undefined;
-    const refunds = await this.#api.call({ path, read }, options);
-    return Promise.all(refunds.map((refund) => this.#complete(refund, options)));
-  }
-
-  /** An API that omits `items` restocks the whole order. */
-  async #complete(refund: Refund, options: CallOptions): Promise<Refund> {
-    if (!refund.restock || Object.hasOwn(refund, 'items')) return completeRefund(refund);
-    const { items } = await new Orders(this.#api).get(refund.orderId, options);
-    return completeRefund({ ...refund, items });
+    return this.#api.call({ path, read }, options);
   }
 }

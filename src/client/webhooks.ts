@@ -1,6 +1,6 @@
 /** Verifies webhooks as the Standard Webhooks specification says. */
-import { completeOrder, completeRefund } from './documents.js';
 import { invalid, OrderSagaError } from './errors.js';
+import { completeOrder, completeRefund } from './event-defaults.js';
 import type { EventType, Order, Refund } from './schemas.js';
 
 /** Later releases may add types, so ignore one that you do not know. */

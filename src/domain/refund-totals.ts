@@ -48,7 +48,7 @@ export function refundTotals(
   order: RefundedOrder,
   refunds: readonly RefundMoney[],
 ): Readonly<Record<'refunded' | 'pending' | 'byOperator' | 'inDoubt', number>> {
-  const { amountRefunded = 0, amountPending: pending = 0 } = amountsOf(order, refunds);
+  const { amountRefunded = 0, amountPending: pending = 0 } = order;
   const doubtful = refunds.filter(isInDoubt);
   // A resolve that follows a pending refund counts in `amountPending`.
   const followed = Math.min(pending, totalOf(doubtful.filter(({ warning }) => warning)));
@@ -66,17 +66,6 @@ export function refundTotals(
   const disputed = totalOf(refunds.filter((one) => isLeftToOperator(one) && one.warning));
   const beyondDispute = Math.max(0, disputed - amountDisputed(order.dispute));
   return { refunded, pending, byOperator: byOperator + beyondDispute, inDoubt };
-}
-
-/** The order has its amounts from `moneyOf`. An API of 0.1.0 sends neither `amountPending` nor `dispute`, so the refunds supply what the order does not count. */
-function amountsOf(
-  order: RefundedOrder,
-  refunds: readonly RefundMoney[],
-): Pick<RefundedOrder, 'amountRefunded' | 'amountPending'> {
-  if (order.amountPending !== undefined || order.dispute) return order;
-  const amountRefunded = Math.max(order.amountRefunded ?? 0, totalOf(refunds.filter(isPaid)));
-  const requested = totalOf(refunds.filter(({ status }) => status !== 'failed'));
-  return { amountRefunded, amountPending: Math.max(0, requested - amountRefunded) };
 }
 
 const callOf = ({ steps }: RefundState): Call | undefined =>

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { parseConfig, required } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { isLoopback } from '../platform/http/local-host.js';
-import { FIRST_CAPABILITIES, isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
+import { isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
 import { SETTINGS } from '../platform/settings/index.js';
 import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.js';
 import { ALL_SERVERS } from '../platform/settings/setting.js';
@@ -111,7 +111,6 @@ export function joiningEnvironment(
   return {
     ...passed,
     ...temporalEnvironment(config, env),
-    ...capabilityVariables(config),
     HOST: config.host,
     PORT: String(config.port),
     PAYMENT_PORT: String(config.paymentPort),
@@ -142,14 +141,6 @@ export function childEnvironment(
       entry[1] !== undefined && !/^TEMPORAL_(?!DEBUG$)/.test(entry[0]),
   );
   return { ...Object.fromEntries(kept), ...joining };
-}
-
-/** The CLI and the processes of 0.1.0 can join the stack too, so they must understand its variables. */
-function capabilityVariables({ payments: { capabilities } }: Config): Record<string, string> {
-  const first = capabilities.filter((one) => FIRST_CAPABILITIES.includes(one));
-  const extra = capabilities.filter((one) => !first.includes(one));
-  if (first.length === 0 || extra.length === 0) return {};
-  return { PAYMENT_CAPABILITIES: first.join(), PAYMENT_EXTRA_CAPABILITIES: extra.join() };
 }
 
 /** TLS and the API key apply only to an external server. The embedded one has neither. */

@@ -1,12 +1,10 @@
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { localStartTimeOf, startTimeOf } from './process/identity.js';
+import { startTimeOf } from './process/identity.js';
 
 interface Holder {
   readonly pid: number;
-  /** The start time for releases up to 0.2.0, which neither write nor read `startTime`. */
-  readonly started: string;
-  readonly startTime?: string;
+  readonly startTime: string;
   readonly dataDir: string;
 }
 
@@ -27,7 +25,6 @@ export async function takeLock(dataDir: string): Promise<boolean> {
   const mine = `${path}.${process.pid}`;
   const holder: Holder = {
     pid: process.pid,
-    started: (await localStartTimeOf(process.pid)) ?? '',
     startTime: (await startTimeOf(process.pid)) ?? '',
     dataDir,
   };
@@ -63,9 +60,10 @@ async function replaceDead(dataDir: string, mine: string): Promise<boolean> {
   }
 }
 
-async function isAlive({ pid, started, startTime }: Holder): Promise<boolean> {
-  if (startTime === undefined) return (await localStartTimeOf(pid)) === started;
-  return (await startTimeOf(pid)) === startTime;
+async function isAlive({ pid, startTime }: Holder): Promise<boolean> {
+  const actual = await startTimeOf(pid);
+  // A stored lock may lack the start time, and must not match a process that is gone.
+  return actual !== undefined && actual === startTime;
 }
 
 function lockFile(dataDir: string): string {

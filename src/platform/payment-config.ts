@@ -2,7 +2,7 @@ import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.js';
 import { readSection } from './settings/setting.js';
 import type { Credential, Variables } from './variables.js';
 
-export { FIRST_CAPABILITIES, PAYMENT_CAPABILITIES } from './settings/services.js';
+export { PAYMENT_CAPABILITIES } from './settings/services.js';
 export type { PaymentCapability } from './settings/services.js';
 
 /** The default tokens of `npm start` and Docker Compose, which are public. */

@@ -15,32 +15,6 @@ const stream =
 describe('the client’s reads', () => {
   const stub = useStubApi();
 
-  it('fill in the fields that an older API omits', async () => {
-    const { shop } = await stub(
-      json(200, order('confirmed')),
-      json(200, { refunds: [{ refundId: 'REF-1' }] }),
-    );
-
-    const { attention, dispute, returnable } = await shop.orders.get('ORD-1');
-
-    assert.deepEqual([attention, dispute, returnable], [[], null, ITEMS]);
-    assert.deepEqual(await shop.refunds.list('ORD-1'), [
-      { refundId: 'REF-1', origin: 'api', pendingReason: null, items: [] },
-    ]);
-  });
-
-  it('take the items of an older API’s restock from its order', async () => {
-    const restock = { ...IDS, refundId: 'REF-1', restock: true };
-    const { shop, received } = await stub(
-      json(200, { refunds: [restock, { ...restock, items: [] }] }),
-      json(200, order('confirmed')),
-    );
-
-    const [older, newer] = await shop.refunds.list('ORD-1');
-
-    assert.deepEqual([older?.items, newer?.items, received.length], [ITEMS, [], 2]);
-  });
-
   it('find an order by its ID in another case', async () => {
     const { shop } = await stub(json(200, order('confirmed')));
 

@@ -28,6 +28,21 @@ describe('verifyWebhook', () => {
     }
   });
 
+  it('fills in the fields that a stored body lacks', async () => {
+    const dataOf = async (type: string, data: object): Promise<Record<string, unknown>> => {
+      const body = JSON.stringify({ type, data });
+      const headers = signedHeaders({ eventId: 'e1', body, secrets: [SECRET] });
+      return (await verifyWebhook(body, headers, SECRET)).data;
+    };
+    const items = [{ sku: 'A', quantity: 1 }];
+
+    const order = await dataOf('order.confirmed', { status: 'confirmed', items });
+    const refund = await dataOf('refund.succeeded', { refundId: 'REF-1' });
+
+    assert.deepEqual([order['attention'], order['returnable']], [[], items]);
+    assert.deepEqual(refund, { refundId: 'REF-1', origin: 'api', pendingReason: null, items: [] });
+  });
+
   it('rejects a changed, unsigned, old or future request', async () => {
     for (const [body, headers, secret] of [
       [`${BODY} `, signed(), SECRET],

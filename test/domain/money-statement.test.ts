@@ -23,7 +23,6 @@ function order(
   return { status, amount: 4500, currency: 'USD', steps: [payment, ...(captures ?? [])] };
 }
 
-/** The client fills in `dispute` if an older API leaves it out. */
 const CONFIRMED = { ...order('confirmed', 'done'), dispute: null };
 const REFUNDED = { compensationOutcome: 'refunded' };
 const VOIDED = { compensationOutcome: 'voided' };
@@ -123,10 +122,7 @@ describe('the money statement', () => {
         moneyStatement(CONFIRMED, [{ ...refunds[0], status: 'failed' }]),
         'Charged $45.00',
       );
-      // The order may have been read before the money left, or after.
-      for (const amountRefunded of [0, 4500]) {
-        assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), statement);
-      }
+      assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded: 4500 }, refunds), statement);
     });
   }
 
@@ -168,20 +164,6 @@ describe('the money statement', () => {
       assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), statement);
     });
   }
-
-  it('adds up the pending refunds for an API of 0.1.0, and leaves out those that failed', () => {
-    const refunds = [
-      { status: 'succeeded', amount: 1000 },
-      { status: 'pending', amount: 200 },
-      { status: 'pending', amount: 300 },
-      { status: 'failed', amount: 3000 },
-    ] as const;
-
-    assert.equal(
-      moneyStatement({ ...CONFIRMED, amountRefunded: 1000 }, refunds),
-      'Charged $45.00, refunded $10.00, refund of $5.00 pending',
-    );
-  });
 
   for (const [waitingSince, word] of [
     [undefined, 'stuck'],

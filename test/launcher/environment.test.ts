@@ -77,17 +77,17 @@ describe('the environment of the processes of npm start', () => {
     );
   });
 
-  it('records newer capabilities where a process of dd6131c ignores them', () => {
-    const joining = joiningWith({});
-    const capabilitiesWith = (env: Record<string, string>) =>
-      parseConfig({ ...joining, ...env }).payments.capabilities;
+  it('passes the payment capabilities on, with the extra ones', () => {
+    const capabilitiesWith = (env: Record<string, string>): readonly string[] =>
+      parseConfig(joiningWith(env)).payments.capabilities;
+    const extra = { PAYMENT_EXTRA_CAPABILITIES: 'changes' };
 
-    assert.equal(joining['PAYMENT_CAPABILITIES'], 'pending,capture,refunds');
     assert.deepEqual(capabilitiesWith({}), ['pending', 'capture', 'refunds', 'changes']);
-    assert.deepEqual(capabilitiesWith({ PAYMENT_CAPABILITIES: 'none' }), []);
-    assert.deepEqual(capabilitiesWith(joiningWith({ PAYMENT_CAPABILITIES: 'changes' })), [
+    assert.deepEqual(capabilitiesWith({ ...extra, PAYMENT_CAPABILITIES: 'refunds' }), [
+      'refunds',
       'changes',
     ]);
+    assert.deepEqual(capabilitiesWith({ ...extra, PAYMENT_CAPABILITIES: 'none' }), []);
   });
 
   it('generates no token for the user’s own service', () => {

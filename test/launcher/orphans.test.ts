@@ -53,7 +53,7 @@ describe('after a launcher was killed, the next one', () => {
   });
 
   it('takes over the lock, and then blocks other launchers', async () => {
-    const dead = { pid: await ended(), started: '1', dataDir };
+    const dead = { pid: await ended(), dataDir };
     await writeFile(join(dataDir, 'launcher.lock'), JSON.stringify(dead));
 
     assert.equal(await runningLauncher(dataDir), undefined);
@@ -65,28 +65,21 @@ describe('after a launcher was killed, the next one', () => {
   });
 
   it('ignores a lock whose pid another process has reused', async () => {
-    const reused = { pid: process.pid, started: 'long ago', dataDir };
+    const reused = { pid: process.pid, startTime: 'long ago', dataDir };
     await writeFile(join(dataDir, 'launcher.lock'), JSON.stringify(reused));
 
     assert.equal(await runningLauncher(dataDir), undefined);
   });
 
-  it('recognises a live launcher on macOS after a change of the time zone, and one of 0.2.0', async () => {
+  it('recognises a live launcher on macOS after a change of the time zone', async () => {
     const script = `
-      import { readFileSync, writeFileSync } from 'node:fs';
       const { runningLauncher, takeLock } = await import('./src/launcher/launcher-lock.ts');
       Object.defineProperty(process, 'platform', { value: 'darwin' });
       const folder = process.argv[1];
-      const isFoundIn = async (zone) => {
-        process.env.TZ = zone;
-        return (await runningLauncher(folder)) === process.pid;
-      };
       process.env.TZ = 'JST-9';
       await takeLock(folder);
-      const isFound = await isFoundIn('EST5');
-      const { startTime, ...released } = JSON.parse(readFileSync(folder + '/launcher.lock'));
-      writeFileSync(folder + '/launcher.lock', JSON.stringify(released));
-      process.stdout.write(String([isFound, await isFoundIn('JST-9')]));`;
+      process.env.TZ = 'EST5';
+      process.stdout.write(String((await runningLauncher(folder)) === process.pid));`;
 
     const { stdout } = await execute(process.execPath, [
       '--import=tsx',
@@ -96,7 +89,7 @@ describe('after a launcher was killed, the next one', () => {
       dataDir,
     ]);
 
-    assert.equal(stdout, 'true,true');
+    assert.equal(stdout, 'true');
   });
 
   function record(pid: number, folder: string): Promise<void> {

@@ -1,15 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { buildPaymentApp } from '../../src/services/payment/app.js';
-import { until } from '../support/until.js';
 import { slugOf, startService } from './service-harness.js';
 import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
-
-/** The statements with which release de654b5 compensates a charge. */
-const OLD_VOID = `insert into charges (charge_key, kind, order_id, amount_minor) values ($1, 'void', $2, 0)
-  on conflict do nothing`;
-const OLD_REFUND = `insert into refunds (charge_key, refund_key, order_id, amount_minor, currency)
-  select charge_key, $2, order_id, amount_minor, currency from charges where charge_key = $1 on conflict do nothing`;
 
 const PENDING = { paymentMethod: 'pm_requires_action' };
 
@@ -254,40 +247,6 @@ describe('the demo payment service’s capabilities', () => {
       assert.deepEqual((await order.read())['refunds'], [
         { refundKey, amount, status: 'succeeded' },
       ]);
-    });
-  });
-
-  describe('beside a process of release de654b5', () => {
-    it('has no row that it would report as paid, and its void blocks approval and capture', async () => {
-      const [pending, held] = [anOrder(PENDING), anOrder()];
-      await Promise.all([pending.charge(), held.charge('/authorizations')]);
-      const page = await pending.page();
-
-      for (const { key, orderId } of [pending, held]) {
-        assert.equal((await payment.pool.query(OLD_VOID, [key, orderId])).rowCount, 1);
-      }
-
-      assert.match((await submit(page, 'approve')).body, /Payment cancelled/);
-      assert.deepEqual(problemOf(await held.capture()), [409, 'charge-voided']);
-      assert.deepEqual(await pending.ledger(), ['void 0']);
-    });
-
-    it('lets it refund only what remains, and makes a concurrent partial refund wait and fail', async () => {
-      const order = anOrder();
-      await order.charge();
-      await order.refund(300);
-      const old = await payment.pool.connect();
-      await old.query('begin');
-      await old.query(OLD_REFUND, [order.key, 'old']);
-
-      const refunding = order.refund(300, 1);
-      const waiting = `select from pg_stat_activity where wait_event = 'advisory' and datname = current_database()`;
-      await until(async () => (await payment.pool.query(waiting)).rowCount === 1);
-      await old.query('commit');
-      old.release();
-
-      assert.deepEqual(problemOf(await refunding), [422, 'refund-failed']);
-      assert.deepEqual(await order.ledger(), ['charge 1000', 'refund 300', 'refund 700']);
     });
   });
 });

@@ -28,9 +28,4 @@ export const ACTION_STORED =
 export const AFTER_RESOLVE =
   'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed: with the payment capability `changes`, the order shows that debt again if it comes back. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
 
-export const ACTION_PROBLEMS = [
-  'card-data-refused',
-  'not-found',
-  // An API of 0.1.0 returns it, during a rolling upgrade.
-  'engine-unavailable',
-];
+export const ACTION_PROBLEMS = ['card-data-refused', 'not-found'];

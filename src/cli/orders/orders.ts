@@ -10,7 +10,6 @@ import { plain } from '../terminal.js';
 import { stuckCompensationHints } from './order-hints.js';
 import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.js';
 import { retryRefundHints } from './refund-text.js';
-import { refundsOf } from './refunds.js';
 import { apiFor, ask, callerOf, requireOperator } from './shop.js';
 import type { AsOperator } from './shop.js';
 
@@ -23,7 +22,7 @@ export async function status(
   const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
   const order = await ask(api, (shop, limits) => shop.orders.get(orderId, limits));
-  const refunds = terminal.json ? [] : await refundsOf(api, orderId);
+  const refunds = terminal.json ? [] : await ask(api, (shop, limits) => shop.refunds.list(orderId, limits));
   if (terminal.json) terminal.out(JSON.stringify(order));
   else for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
   for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);

@@ -16,7 +16,7 @@ import { keyedJson, withKey } from './keyed-options.js';
 import type { KeyedOptions } from './keyed-options.js';
 import { factsOf, printInstruction } from './after-resolve.js';
 import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
-import { apiFor, ask, asRejection, callerOf, requireOperator } from './shop.js';
+import { apiFor, ask, callerOf, requireOperator } from './shop.js';
 import type { Api, AsOperator, OperatorAction } from './shop.js';
 
 export interface RefundOptions extends KeyedOptions, AsOperator {
@@ -93,16 +93,6 @@ function show(
   if (status === 'failed') note('The money was not returned. To try again, use a new key.');
   if (status === 'pending') note(`For its outcome, run the same command with --key ${key}`);
   if (current !== null) for (const hint of retryRefundHints(current)) note(hint);
-}
-
-/** An order's refunds, oldest first. An API of the first build of 0.1.0 has none. */
-export async function refundsOf(api: Api, orderId: string): Promise<readonly RefundDocument[]> {
-  try {
-    return await ask(api, (shop, options) => shop.refunds.list(orderId, options));
-  } catch (error) {
-    if (asRejection(error).status === 404) return [];
-    throw error;
-  }
 }
 
 /** `list-refunds`: the refunds of one order. */

@@ -4,7 +4,7 @@ import { slugOf } from '../../client/errors.js';
 import { refundPath } from '../../client/paths.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import type { Context } from '../command.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
+import { EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { plain } from '../terminal.js';
 import { settleRefund } from './refunds.js';
@@ -104,12 +104,6 @@ async function sendRetry(
       shop.request(`${refundPath(orderId, refundId)}/retry`, { ...options, ...request }),
     { subject: 'order or refund', outlastsRateLimit: true },
   ).catch(asRejection);
-  if (!(result instanceof Rejection) || result.status !== 400) return result;
-  const { problem = {} } = result;
-  if (!/\bbulk\b/.test(JSON.stringify(problem))) throw result;
-  // A repeat without `bulk` could send a duplicate: a newer worker may hold the refund, unseen by an API of 0.2.0 or older.
-  throw new CommandFailure(EXIT.rejected, '--all is off until the service is upgraded.', {
-    todo: 'Update every API and worker, and run "npx order-saga upgrade". Until then, retry each refund by its id.',
-    problem,
-  });
+  if (result instanceof Rejection && result.status === 400) throw result;
+  return result;
 }

@@ -15,10 +15,6 @@ export async function startTimeOf(pid: number): Promise<string | undefined> {
   return ps(pid, 'lstart=', { ...process.env, TZ: 'UTC', LC_ALL: 'C' });
 }
 
-/** The start time as releases up to 0.2.0 store and compare it. Outside Linux it depends on the time zone and locale. */
-export const localStartTimeOf = (pid: number): Promise<string | undefined> =>
-  process.platform === 'linux' ? startTimeOf(pid) : ps(pid, 'lstart=');
-
 /** Whether the process was started with these consecutive arguments. False for a zombie. */
 export async function hasArguments(pid: number, marker: readonly string[]): Promise<boolean> {
   if (process.platform === 'linux') {

@@ -108,9 +108,6 @@ export const SHOP_STEPS = {
 /** What a payment service may offer beyond charges and their compensation. */
 export const PAYMENT_CAPABILITIES = ['pending', 'capture', 'refunds', 'changes'] as const;
 
-/** A process of 0.1.0 does not start with any other in PAYMENT_CAPABILITIES. */
-export const FIRST_CAPABILITIES: readonly PaymentCapability[] = ['pending', 'capture', 'refunds'];
-
 export type PaymentCapability = (typeof PAYMENT_CAPABILITIES)[number];
 
 /** A bank debit is out of scope, and a card's hold lasts about a week. */
@@ -164,7 +161,7 @@ export const PAYMENTS = {
   extraCapabilities: setting('PAYMENT_EXTRA_CAPABILITIES', paymentCapabilities, {
     usedBy: API_AND_WORKER,
     description:
-      'Adds to PAYMENT_CAPABILITIES, unless that is none. Put changes here if processes of 0.1.0 share the variables.',
+      'More capabilities, which are added to PAYMENT_CAPABILITIES unless that is none.',
   }),
   publicUrl: setting('PAYMENT_PUBLIC_URL', baseUrl, {
     usedBy: ['payment'],

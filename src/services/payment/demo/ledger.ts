@@ -34,7 +34,7 @@ export function createDemoLedger(pool: pg.Pool): Payments {
         }
         const charge = liveCharge(stored);
         if (stored.state === 'charged') return { charge, isFirst: false };
-        if (!(await settle(tx, charge, 'charge'))) throw voided();
+        await settle(tx, charge, 'charge');
         return { charge, isFirst: true };
       });
     },

@@ -73,18 +73,17 @@ export async function placeHold(tx: pg.ClientBase, chargeKey: string): Promise<v
   await tx.query(sql, [chargeKey]);
 }
 
-/** Ends a deferred charge. @returns false if the first build of 0.1.0, which takes no lock, has just voided it. */
+/** Ends a deferred charge. The caller holds the charge's lock. */
 export async function settle(
   tx: pg.ClientBase,
   { chargeKey, orderId, amount, currency }: Charge,
   kind: 'charge' | 'refusal',
-): Promise<boolean> {
-  const { rowCount } = await tx.query(
+): Promise<void> {
+  await tx.query(
     `insert into charges (charge_key, kind, order_id, amount_minor, amount_minor_64, currency)
-     values ($1, $2, $3, $4, $5, $6) on conflict do nothing`,
+     values ($1, $2, $3, $4, $5, $6)`,
     [chargeKey, kind, orderId, amountColumns(amount).amount_minor, amount, currency],
   );
-  return rowCount === 1;
 }
 
 /** Ends the wait of a pending payment. An approval places its hold or charges it. */

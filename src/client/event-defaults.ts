@@ -1,4 +1,4 @@
-/** An API of 0.1.0 omits the newer fields. These functions fill them in, and keep the order of the others. */
+/** A stored webhook is resent unchanged, so it may lack fields. These functions add them after the others. */
 import type { Order, Refund } from './schemas.js';
 
 const withDefaults = <T extends object>(sent: T, defaults: Partial<T>): T => ({
@@ -9,7 +9,6 @@ const withDefaults = <T extends object>(sent: T, defaults: Partial<T>): T => ({
 export const completeOrder = (order: Order): Order =>
   withDefaults(order, {
     attention: order.status === 'needs_attention' ? ['compensation-stuck'] : [],
-    // An older API does not report returns. It rejects a second restock itself.
     returnable: order.status === 'confirmed' ? order.items : [],
     tenant: '',
     reference: null,
