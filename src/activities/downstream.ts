@@ -61,7 +61,7 @@ interface StepPost<Result> extends KeyedPost {
   readonly result?: (body: Body) => Result | Promise<Result>;
   /** Checks the body of a 202. */
   readonly isPending?: (body: Body) => boolean;
-  /** The body for a service that rejects `body` as malformed, as the payment service of 0.1.0 does with a `description`. */
+  /** The body for a service that rejects `body` as malformed, such as a shop's payment service that takes no `description`. */
   readonly olderBody?: Body | undefined;
   /** The details that a 202 reports only for the wait. */
   readonly waitFields?: readonly string[];

@@ -79,7 +79,9 @@ export class Orders {
       if (value !== undefined && value !== null) query.set(name, String(value));
     }
     const read = ({ status, json }: Api.ApiResponse): Api.OrderPage | undefined =>
-      status === 200 && Array.isArray(json['orders']) ? (json as unknown as Api.OrderPage) : undefined;
+      status === 200 && Array.isArray(json['orders'])
+        ? (json as unknown as Api.OrderPage)
+        : undefined;
     return this.#api.call({ path: `/orders?${query.toString()}`, read }, options);
   }
 

@@ -9,7 +9,7 @@ import { isStuck, refundTotals } from './refund-totals.js';
 import type { Call, RefundedOrder, RefundMoney } from './refund-totals.js';
 
 interface Step extends Call, Pick<StepRecord, 'compensationState'> {
-  /** `refunded` or `voided`. Orders of the first build of 0.1.0 do not have it. */
+  /** `refunded` or `voided`. Some stored orders do not have it. */
   readonly compensationOutcome?: string | undefined;
 }
 

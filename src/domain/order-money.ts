@@ -158,7 +158,7 @@ function dueOf(
     : Math.min(held, leftByOlderResolve(order, record, others));
 }
 
-/** Workflow version 1, from the first build of 0.1.0, stores no outcome. There, a charge that was compensated was refunded. */
+/** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
 function wasRefunded(order: OrderFacts): boolean {
   const payment = paymentStepOf(order);
   if (payment === undefined) return false;

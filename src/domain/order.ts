@@ -22,7 +22,7 @@ export interface Order {
   readonly paymentCustomer?: string;
   /** Where the provider sends the customer after an approval. */
   readonly returnUrl?: string;
-  /** The shop's text for the payment. Set only from level 3, because a worker of 0.1.0 would drop it. */
+  /** The shop's text for the payment. */
   readonly description?: string;
   /** With `manual`, the payment is only authorized at first, and captured once the items are reserved. */
   readonly capture?: 'manual';
@@ -30,7 +30,7 @@ export interface Order {
   readonly checks?: readonly string[];
   /** The same for `ORDER_STEPS`. */
   readonly customSteps?: readonly string[];
-  /** Selects the texts and fields of the final response, so that every worker stores the same bytes. Set from level 3. */
+  /** Selects the texts and fields of the final response, so that every worker stores the same bytes. Some stored orders lack it. */
   readonly responseVersion?: 2;
 }
 

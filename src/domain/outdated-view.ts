@@ -59,6 +59,6 @@ const needsOperator = (order: OrderFacts): boolean =>
 
 const isStuck = (order: OrderFacts): boolean => paymentStepOf(order)?.compensationState === 'stuck';
 
-/** A record of 0.5.0 or older has neither fact, and its view counts. */
+/** Some stored records have neither fact, and their view counts. */
 const predatesRejection = (reported: ReportedRefund, seenAt: Seen): boolean =>
   isLive(reported) && factOf(reported, false) in seenAt && !(factOf(reported, true) in seenAt);

@@ -1,7 +1,7 @@
 import type { Intervention } from '../saga/model/index.js';
 import type { PaymentView } from './payment-contract.js';
 
-/** What a resolve of money records. A resolve from before level 4 (0.3.0) has none. */
+/** What a resolve of money records. Some stored resolves have none, and a guess could move money. */
 export interface ResolveTerms {
   /** The payment as it was last read. Null if it never was, or had only its charge. */
   readonly view: PaymentView | null;
@@ -11,7 +11,7 @@ export interface ResolveTerms {
   readonly paidOutside?: true;
   /**
    * True if the operator pays only if the stuck call turns out to have made no refund. It comes with `paidOutside`,
-   * from level 5.
+   * but some stored resolves lack it.
    */
   readonly followsCall?: true;
 }

@@ -4,7 +4,7 @@ import { REQUEST_KINDS } from '../saga/client/index.js';
 import type { RequestKind } from '../saga/client/index.js';
 import { OUTCOME_PROBLEMS } from './responses.js';
 
-/** Since 0.1.0, the label for `resumed` is `driven-on`. */
+/** The label for `resumed` is `driven-on`, which users' dashboards query. */
 export const requestLabel = (kind: RequestKind): string =>
   kind === 'resumed' ? 'driven-on' : kind;
 

@@ -99,7 +99,7 @@ export async function callAtPace(
  */
 function isOutOfTime({ canOverflow }: StepAttempt, stalledMs: number): boolean {
   const { isLocal, scheduleToCloseTimeoutMs } = activityInfo();
-  // A regular activity follows a local one. An order from before level 5 ends at its first deadline.
+  // A regular activity follows a local one. A saga without the flag `isLevel5` ends at its first deadline.
   if (!canOverflow) return !isLocal;
   const leastDeadlineMs = scheduleToCloseTimeoutMs - ATTEMPT_OVERHEAD_MS;
   return stalledMs >= leastDeadlineMs * OUT_OF_TURN_DEADLINES;

@@ -1,11 +1,11 @@
-/** An amount is stored in two columns, because the first build of 0.1.0 knows only the 32-bit one. */
+/** An amount has two columns. Some stored rows have only the 32-bit one, and a rolling deploy needs both. */
 
 const MAX_INTEGER = 2_147_483_647;
 
 export interface AmountColumns {
   /** Null if the amount does not fit. */
   readonly amount_minor: number | null;
-  /** Null in a row that such a process wrote. `pg` returns a bigint as text. */
+  /** Null in some stored rows. `pg` returns a bigint as text. */
   readonly amount_minor_64: number | string | null;
 }
 

@@ -86,7 +86,7 @@ export function createClientStore(pool: pg.Pool) {
 
 const IS_VALID = '(expires_at is null or expires_at > now())';
 
-/** A limited operator is stored as `staff`, so that 0.1.0 does not accept its token. */
+/** A limited operator is stored as `staff`. */
 const KIND = `case kind when 'staff' then 'operator' else kind end`;
 
 const OF_CLIENT = `${KIND} = $1 and name = $2 and ${IS_VALID}`;
@@ -106,7 +106,7 @@ const ADD = `
 
 /**
  * `least` ignores null, so a token without an expiry gets one, and a token with an earlier expiry keeps it.
- * If 0.1.0 has added a full token under the same name, the limited one counts.
+ * If a name has both a full and a limited token stored, the limited one counts.
  */
 const ROTATE = `
   with old as (

@@ -65,7 +65,7 @@ function judge(order: OrderRow, payment: Payment | undefined): Finding | undefin
 function paymentTimeOf(order: OrderRow, marginMs: number): Period {
   const { waitingSince, endedAt = order.updatedAt } = paymentStepOf(order) ?? {};
   const times = [order.createdAt, waitingSince ?? endedAt].map((time) => new Date(time).getTime());
-  // A row that 0.2.0 or older has rebuilt has the date of the rebuild, but its ID has the order's.
+  // Some rebuilt rows are stored with the date of the rebuild, but their ID has the order's.
   const mintedMs = mintedAtMs(order.id);
   if (Math.abs(mintedMs - order.createdAt.getTime()) < MAX_REBUILD_MS) times.push(mintedMs);
   return {

@@ -77,7 +77,7 @@ export const untried = (check: Check, whyUntried: string): Check => ({
 export const textOf = ({ status, excerpt }: ServiceResponse): string =>
   `it returned ${status} ${excerpt()}`;
 
-/** `--json` prints this, so its field names stay as in 0.1.0. */
+/** `--json` prints this, so scripts depend on its field names. */
 export interface Finding {
   readonly clause: string;
   readonly promises: string;

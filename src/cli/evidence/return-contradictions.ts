@@ -44,7 +44,7 @@ export function currentRecord({ order, charge }: Evidence): PaymentRecord | null
 function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
   const refunded = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
   const lost = view.dispute?.status === 'lost' ? view.dispute.amount : 0;
-  // A resolve of 0.2.0 or older does not say whether it was made because of the dispute, and then nobody paid.
+  // A resolve without terms does not say whether it was made because of the dispute, and then nobody paid.
   const paid = all.filter(({ resolve, hasCall }) => lost === 0 || !hasCall || termsOf(resolve));
   return excessText(view.amountCharged, { refunds: refunded, 'a lost dispute': lost }, paid);
 }
@@ -118,7 +118,7 @@ function blindShortfall({ order }: Evidence, record: PaymentRecord, resolved: Re
   const held = amountCharged - totalOf(providerRefunds.filter(isLive)) - amountDisputed(dispute);
   if (hasCall && held <= order.money.amountKept + totalOf(record.settlements)) return [];
   const then = terms ? terms.view : viewAt(record, resolve.at);
-  const when = terms ? 'while the payment could not be read' : 'before level 4';
+  const when = terms ? 'while the payment could not be read' : 'without a record of who pays';
   const causes = [
     ...related
       .filter((one) => !isLive(one) && sameIn(then, one)?.status !== 'failed')

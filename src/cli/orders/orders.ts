@@ -22,7 +22,9 @@ export async function status(
   const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
   const order = await ask(api, (shop, limits) => shop.orders.get(orderId, limits));
-  const refunds = terminal.json ? [] : await ask(api, (shop, limits) => shop.refunds.list(orderId, limits));
+  const refunds = terminal.json
+    ? []
+    : await ask(api, (shop, limits) => shop.refunds.list(orderId, limits));
   if (terminal.json) terminal.out(JSON.stringify(order));
   else for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
   for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);

@@ -138,7 +138,9 @@ export async function* listedOrders(api: Api, filter: ListParams): AsyncGenerato
 /** @throws CommandFailure for a tenant's token, whose lists would look complete but hold only its own orders. */
 export async function requireOperator(api: Api): Promise<void> {
   // No tenant has this name, and a tenant may not list another's orders.
-  const result = await ask(api, (shop, options) => shop.orders.page({ limit: 1, tenant: '*' }, options)).catch(asRejection);
+  const result = await ask(api, (shop, options) =>
+    shop.orders.page({ limit: 1, tenant: '*' }, options),
+  ).catch(asRejection);
   if (!(result instanceof Rejection) || slugOf(result.problem ?? {}) !== 'forbidden') return;
   throw new CommandFailure(EXIT.rejected, 'This is the token of a tenant, not of an operator.', {
     todo: 'Make one with "npx order-saga clients add NAME --operator", and set ORDER_SAGA_OPERATOR_TOKEN.',

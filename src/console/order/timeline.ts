@@ -19,7 +19,7 @@ export type Tone = 'good' | 'bad' | 'busy' | 'calm';
 type Facts = Readonly<Record<string, string | number | null | undefined>>;
 
 export interface Entry {
-  /** ISO 8601. Steps that the first build of 0.1.0 stored have no times. */
+  /** ISO 8601. Some stored steps have no times. */
   readonly at: string | undefined;
   readonly title: string;
   readonly tone: Tone;

@@ -10,7 +10,7 @@ const GRACE_MS = 20_000;
 
 const POLL_INTERVAL_MS = 50;
 
-/** The arguments that identify a process as part of this data folder's stack. They are the same since 0.1.0. */
+/** The arguments that identify a process as part of this data folder's stack. Keep them, because another build may have left the process. */
 function markerOf(name: ProcessName, dataDir: string, postgresFolder: string): readonly string[] {
   if (name === 'temporal') return ['--db-filename', temporalDatabase(dataDir)];
   if (name === 'postgres') return ['-D', join(postgresFolder, 'data')];

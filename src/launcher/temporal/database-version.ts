@@ -5,7 +5,7 @@ import { exists } from '../exists.js';
 import type { OldestServer } from './cli-options.js';
 import { compareVersions, isVersion, serverVersionsIn } from './cli-version.js';
 
-/** The first build of 0.1.0 wrote no version file, and accepted no older server. */
+/** No database without a version file was written by an older server than this. */
 const OLDEST_UNRECORDED = '1.32.0';
 
 export const versionFile = (database: string): string => `${database}.version`;

@@ -70,7 +70,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
      * Handles a notification. It says only that something may have changed.
      *
      * @param isAfterCharge whether it may be about a refund or a dispute. If not, only a compensated payment is read.
-     * @param isStrict whether a lost wake is a failure, and a response without a view, as a payment service of 0.1.0 sends it.
+     * @param isStrict whether a lost wake and a response without a view are failures.
      * @returns false if the sender should repeat it.
      */
     async refresh(

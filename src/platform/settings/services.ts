@@ -160,8 +160,7 @@ export const PAYMENTS = {
   }),
   extraCapabilities: setting('PAYMENT_EXTRA_CAPABILITIES', paymentCapabilities, {
     usedBy: API_AND_WORKER,
-    description:
-      'More capabilities, which are added to PAYMENT_CAPABILITIES unless that is none.',
+    description: 'More capabilities, which are added to PAYMENT_CAPABILITIES unless that is none.',
   }),
   publicUrl: setting('PAYMENT_PUBLIC_URL', baseUrl, {
     usedBy: ['payment'],

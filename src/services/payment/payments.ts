@@ -28,8 +28,7 @@ export const ChargeRequest = Type.Object(
     paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
     returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
     /**
-     * The description is not compared between repeats of a key, because a worker leaves it out for a payment service of
-     * 0.1.0.
+     * The description is not compared between repeats of a key, because a worker repeats a call without it after a 400.
      */
     description: Type.Optional(text(ORDER_LIMITS.descriptionLength)),
   },

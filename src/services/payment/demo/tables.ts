@@ -30,7 +30,7 @@ interface RefundState {
 
 /**
  * Runs `work` in a transaction that holds the charge's lock.
- * The key comes before the lock, as it does in the first build of 0.1.0, so that the two cannot deadlock.
+ * Every process takes the key before the lock, so that two calls cannot deadlock.
  *
  * @param call is stored under its idempotency key.
  * @throws Problem `idempotency-key-reused`.

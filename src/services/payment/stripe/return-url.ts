@@ -6,7 +6,7 @@ const UNSAFE = /[^\w.~:/?#@!$&'()*+,;=%[\]-]|%(?![0-9a-fA-F]{2})|(?<=#.*)#/gu;
 
 /**
  * Encodes a return URL as a browser would, because Stripe rejects any other form, and that would decline the payment.
- * A URL that needs no encoding stays as it is, so a retry sends the same parameters as 0.1.0 did.
+ * A URL that needs no encoding stays as it is, because Stripe compares a retry with the parameters stored for its key.
  */
 export function encodeReturnUrl(url: string): string {
   if (URI.test(url)) return url;
