@@ -52,20 +52,16 @@ const LAYERS = {
 
 const EXPORTED = ENTRY_POINTS.map((name) => `saga/${name}`);
 
-/** @param open the library's folders whose `index.ts` the app may import. `saga` stands for all of them. */
-const zoneOf = (folder, allowed, open = EXPORTED) => ({
+/** In `allowed`, `saga` stands for all of the library's entry points. */
+const zoneOf = (folder, allowed) => ({
   target: `src/${folder}`,
   from: 'src',
   except: [...new Set([folder, 'util', ...allowed])].flatMap((name) =>
     !folder.startsWith('saga') && name.startsWith('saga')
-      ? open.filter((part) => part.startsWith(name)).map((part) => `${part}/index.ts`)
+      ? EXPORTED.filter((part) => part.startsWith(name)).map((part) => `${part}/index.ts`)
       : name,
   ),
   message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. The app may use only the library's exported entry points. See LAYERS in eslint.config.js.`,
-});
-
-const restrictedTo = (zones) => ({
-  'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones }],
 });
 
 const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
@@ -160,9 +156,10 @@ export default tseslint.config(
         createNodeResolver({ extensionAlias: { '.js': ['.ts', '.tsx', '.js'] } }),
       ],
     },
-    rules: restrictedTo(ZONES),
+    rules: {
+      'import-x/no-restricted-paths': ['error', { basePath: import.meta.dirname, zones: ZONES }],
+    },
   },
-  {
   typesOnly(
     ['src/workflows/**', 'src/saga/workflow/**', 'src/saga/{common,model}/**'],
     '^node:|/activities/|/keep-doing',

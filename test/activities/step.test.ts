@@ -11,7 +11,6 @@ import {
 import { defaultActivityInfo, MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { createActivities } from '../../src/activities/index.js';
-import { version1Steps } from '../../src/orders/legacy/activities.js';
 import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
 import type { StepContext, StepRecord } from '../../src/saga/common/index.js';
 import { stepInterceptor } from '../../src/saga/worker/step-interceptor.js';
@@ -412,43 +411,6 @@ describe('step activities', () => {
     }
   });
 
-  describe('serve a version 1 workflow:', () => {
-    const charge = (isLocal: boolean) =>
-      anEnvironment({ isLocal }).run(
-        activities().chargePayment as (...args: unknown[]) => Promise<unknown>,
-        { ...CHARGE, tenant: 'demo', firstRunId: RUN_ID },
-        [{ activity: 'reserveInventory', input: RESERVATION }],
-      );
-
-    it('make only the first of its planned calls', async () => {
-      respond = script(DONE);
-
-      assert.deepEqual(await charge(true), {
-        attempts: 1,
-        result: {},
-        goesOn: true,
-      });
-      assert.equal(requests.length, 1);
-    });
-
-    it('count only its local attempt as the first call', async () => {
-      respond = script(problem(402, 'payment-declined'));
-      for (const isLocal of [true, false]) {
-        const { details } = await failureOf(() => charge(isLocal));
-
-        assert.deepEqual(details, [{ isFirstCall: isLocal, retryAfterMs: 0, isAsked: true }]);
-      }
-    });
-
-    it('pass Retry-After on to the workflow, which does the waiting', async () => {
-      respond = script({ status: 503, headers: { 'retry-after': '3600' } });
-
-      const { details } = await failureOf(() => charge(true));
-
-      assert.deepEqual(details, [{ isFirstCall: false, retryAfterMs: 60_000, isAsked: true }]);
-    });
-  });
-
   it('skips a compensation that an operator has resolved', async () => {
     const interventions = [
       { action: 'resolve', who: 'ada', why: 'paid back', at: 'then' },
@@ -563,7 +525,7 @@ describe('step activities', () => {
       },
       {
         logger: new DefaultLogger('ERROR', () => undefined),
-        interceptors: [version1Steps, stepInterceptor(() => saga)],
+        interceptors: [stepInterceptor(() => saga)],
       },
     );
   }

@@ -19,25 +19,6 @@ describe('the fields of a checkout', () => {
   });
   after(() => api.stop());
 
-  // First, because a process that has seen level 3 does not read the level again.
-  it('wait for the upgrade', async () => {
-    await sql('update settings set workflow_version = 2');
-    const described = await api.post({ body: { ...A_BODY, description: 'Two books' } });
-    const declined = await api.post({ key: 'declined-before-the-upgrade', body: DECLINED });
-    const soldOut = await api.post({ body: SOLD_OUT });
-    await sql('update settings set workflow_version = 3');
-
-    assert.equal(described.status, 400);
-    assert.match(String(described.json['detail']), /^body\/description .* "order-saga upgrade"/);
-    assert.deepEqual([declined.status, soldOut.status], [402, 422]);
-    assert.doesNotMatch(declined.body + soldOut.body, /declineCode|skus/);
-    await loseRecord(api.stores, { key: 'declined-before-the-upgrade' });
-    assert.equal(
-      (await api.post({ key: 'declined-before-the-upgrade', body: DECLINED })).body,
-      declined.body,
-    );
-  });
-
   it('include a description of 1,000 characters, which is part of the fingerprint', async () => {
     const body = { ...A_BODY, description: '📚'.repeat(1_000) };
 

@@ -262,36 +262,12 @@ describe('requests as real clients send them', () => {
 });
 
 describe('the limits of a deployment', () => {
-  const LARGE = { ...A_BODY, amount: 15_000_000 };
   let api: ApiStack;
-  const setVersion = (version: number) =>
-    api.database.pool.query('update settings set workflow_version = $1', [version]);
 
   before(async () => {
     api = await startApi({ config: { waitSeconds: 0 } });
   });
   after(() => api.stop());
-
-  it('are those of version 1 until the switch', async () => {
-    const items = Array.from({ length: 101 }, (_, index) => ({ sku: `S${index}`, quantity: 1 }));
-    await setVersion(1);
-
-    for (const [field, body] of Object.entries({
-      amount: LARGE,
-      paymentMethod: { ...A_BODY, paymentMethod: 'p'.repeat(65) },
-      items: { ...A_BODY, items },
-      'items/0/sku': { ...A_BODY, items: [{ sku: 's'.repeat(65), quantity: 1 }] },
-      'items/0/quantity': { ...A_BODY, items: [{ sku: 's', quantity: 1_001 }] },
-    })) {
-      const { status, json } = await api.post({ key: 'early', body });
-
-      assert.equal(status, 400);
-      assert.match(String(json['detail']), new RegExp(`^body/${field} must.*order-saga upgrade`));
-    }
-    assert.equal((await api.post({ body: { ...A_BODY, amount: 10_000_000 } })).status, 202);
-    await setVersion(2);
-    assert.equal((await api.post({ key: 'early', body: LARGE })).status, 202);
-  });
 
   it('leave the sum of open amounts exact', async () => {
     for (const amount of [1, 2 ** 31, DEFAULT_MAX_AMOUNT]) {

@@ -23,22 +23,15 @@ describe('an API with manual capture', () => {
 
   const confirmed = async () => (await api.post()).headers['location']!;
 
-  // First, because a process that has seen level 3 does not read the level again.
-  it('says that a hold was released, for an order that began after the upgrade', async () => {
-    const setLevel = (level: number) =>
-      api.database.pool.query('update settings set workflow_version = $1', [level]);
-    await setLevel(2);
-    const before = await api.post({ body: SOLD_OUT });
-    await setLevel(3);
-    const after = await api.post({ key: 'held', body: SOLD_OUT });
+  it('says that a hold was released', async () => {
+    const first = await api.post({ key: 'held', body: SOLD_OUT });
     await loseRecord(api.stores, { key: 'held' });
 
-    assert.match(String(before.json['detail']), /the charge was refunded/);
     assert.match(
-      String(after.json['detail']),
+      String(first.json['detail']),
       /hold on the payment was released, and nothing was charged/,
     );
-    assert.equal((await api.post({ key: 'held', body: SOLD_OUT })).body, after.body);
+    assert.equal((await api.post({ key: 'held', body: SOLD_OUT })).body, first.body);
   });
 
   it('lets the query for an order find its refunds', async () => {

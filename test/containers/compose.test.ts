@@ -246,9 +246,9 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
     const open = await placeOpenOrder();
     await release('create table next_release ()');
 
-    const { output } = await paste(upgrade + take(/^order_saga upgrade/));
+    const { output } = await paste(upgrade);
 
-    assert.match(output, /orders: applied 9999.*already/s);
+    assert.match(output, /orders: applied 9999/);
     assert.deepEqual(await startsOf(SERVERS), servers);
     assert.deepEqual(
       (await startsOf(PROCESSES)).filter((one) => processes.includes(one)),

@@ -4,7 +4,6 @@ import { startShopServices } from '../support/shop-services.js';
 import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
 import { OrderSaga } from '../../src/client/index.js';
 import type { Order } from '../../src/client/index.js';
-import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { command } from '../cli/command.js';
 import { startBrowser } from '../console/browser.js';
 import { builtInSteps, isBuiltIn } from '../support/added-steps.js';
@@ -271,17 +270,9 @@ describe('a shop with ORDER_CHECKS and ORDER_STEPS', () => {
     );
   });
 
-  it('refuses new orders below level 4, and never skips a step that its worker lacks', async () => {
-    const setLevel = (level: number) =>
-      stack.ordersPool.query('update settings set workflow_version = $1', [level]);
-    const earlier = await place({});
+  it('never skips a step that its worker lacks', async () => {
     const ORDER_STEPS = services.env.ORDER_STEPS.replace('label=', 'gift=');
-    await setLevel(3);
     const api = await stack.startApi({ ORDER_STEPS });
-    const refused = await apiClient(api).post(ORDER);
-    assert.match(refused.text, /ORDER_CHECKS takes no orders until .*upgrade/);
-    assert.equal((await earlier.repeat()).status, 201);
-    await setLevel(NEWEST_LEVEL);
 
     const { id } = await place({}, api, { prefer: 'respond-async' });
 

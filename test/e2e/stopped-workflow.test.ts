@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { temporaryFolder } from '../support/cleanup.js';
-import type * as Client from '../../src/client/index.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { WAKE_SIGNAL } from '../../src/saga/common/index.js';
 import { command } from '../cli/command.js';
@@ -11,16 +9,10 @@ import { startBrowser } from '../console/browser.js';
 import { changedBuild } from '../faults/changed-build.js';
 import { built } from '../support/build.js';
 import { ended, held } from '../support/money.js';
-import { execute } from '../support/process.js';
 import { startStack, stopStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
-import {
-  BUILD_TIMEOUT_MS,
-  CLIENT_RELEASES,
-  LIBRARY_RELEASES,
-  releasedBuild,
-} from './upgrade/released-build.js';
+import { BUILD_TIMEOUT_MS } from './upgrade/released-build.js';
 
 const ERROR = /Cannot read properties of undefined \(reading 'trim'\)/;
 const CANCEL_ADVICE = /If the customer cannot wait, cancel the order\. That refunds/;
@@ -53,7 +45,7 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
 
   before(async function () {
     this.timeout(BUILD_TIMEOUT_MS);
-    await Promise.all([built(), ...LIBRARY_RELEASES.map(releasedBuild)]);
+    await built();
     const settings = {
       SPLIT_ROLES: 'off',
       RECONCILE_INTERVAL_SECONDS: '1',
@@ -96,25 +88,6 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
       await browser.close();
     }
   });
-
-  for (const release of LIBRARY_RELEASES) {
-    it(`is read by the CLI and any client of ${release.commit}`, async () => {
-      const dist = join(await releasedBuild(release), 'dist');
-      const { stdout } = await execute(
-        process.execPath,
-        [join(dist, 'cli/main.js'), 'status', id],
-        { env: env() },
-      );
-      assert.match(stdout, /processing/);
-      if (!CLIENT_RELEASES.includes(release)) return;
-
-      const { OrderSaga } = (await import(
-        pathToFileURL(join(dist, 'client/index.js')).href
-      )) as typeof Client;
-      const order = await new OrderSaga({ url: url(), token: 'demo-token' }).orders.get(id);
-      assert.deepEqual(order.attention, ['overdue']);
-    });
-  }
 
   it('is refunded after a cancel despite frequent wakes, and a redaction erases its error', async () => {
     const otherId = await placeStopped();

@@ -79,8 +79,7 @@ const INTRUSIONS: {
     },
     stuckCalls: async ({ sagas }, { wanted }) => {
       const request = { action: 'resolve', who: 'eve', why: 'mine' } as const;
-      const options = { leased: 'all', isVerified: true } as const;
-      assert.equal(await sagas.stuckCalls.addAction(anInput(wanted), request, options), false);
+      assert.equal(await sagas.stuckCalls.addAction(anInput(wanted), request, true), false);
     },
     recordProgress: ({ sagas }, { wanted, workflowId }) =>
       sagas.recordProgress(anInput(wanted), [], workflowId),
@@ -354,7 +353,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.periods.resolvedSince(new Date());
     await stores.sagas.takeUntouched(1, 1);
     await stores.sagas.takeWaiting(1, 1);
-    await stores.sagas.suspectWaiting(1, 1, 1);
+    await stores.sagas.suspectWaiting(1, {}, 1);
     await stores.sagas.waitingAmong(['ORD-1']);
     await stores.sagas.needingAttention(1);
     await stores.sagas.deleteFinished(['ORD-1']);

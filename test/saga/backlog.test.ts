@@ -159,10 +159,9 @@ describe('a backlog of sagas', () => {
   });
 
   for (const isLevel5 of [true, false]) {
-    describe(`a step’s deadline, ${isLevel5 ? 'from' : 'before'} level 5,`, () => {
-      const level = { isLevel5: () => Promise.resolve(isLevel5) };
+    describe(`a step’s deadline, ${isLevel5 ? 'with' : 'without'} the flag of orders,`, () => {
       const short = () => ({
-        ...level,
+        isLevel5,
         limits: { ...rig.trips.options.limits, stepTimeoutMs: 1_500, stepDeadlineMs: 3_000 },
       });
 
@@ -210,7 +209,7 @@ describe('a backlog of sagas', () => {
             stepTimeoutMs: 4_500,
             stepDeadlineMs: 6_000,
           };
-          const { submit, work, loseAttempt } = openQueue({ ...level, limits });
+          const { submit, work, loseAttempt } = openQueue({ isLevel5, limits });
           const trip = await submit();
 
           await work(async () => {
@@ -227,7 +226,7 @@ describe('a backlog of sagas', () => {
       const afterLateStart = isLevel5 ? 'confirmed' : 'cancelled';
       it(`leaves a saga ${afterLateStart} if a late first attempt fails`, async () => {
         const limits = { ...rig.trips.options.limits, stepDeadlineMs: 20_000 };
-        const { submit, work, calls } = openQueue({ ...level, limits }, () => {
+        const { submit, work, calls } = openQueue({ isLevel5, limits }, () => {
           if (calls.length > 1) return;
           // As at the end of a deadline, no retry fits.
           const nextRetryDelay = isLevel5 ? 1 : limits.stepDeadlineMs;

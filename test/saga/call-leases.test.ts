@@ -38,7 +38,7 @@ describe('the lease of a stuck compensation', () => {
         store.stuckCalls.addAction(
           order,
           { action: 'resolve', step: 'payment', who: 'ada', why: 'by bank transfer' },
-          { leased: 'all', isVerified },
+          isVerified,
         ),
       end: (end: { isInDoubt: boolean; result?: { compensationState: 'done' } }) =>
         store.stuckCalls.releaseLease(order, 'payment', { token: 'first', ...end }, planned),
@@ -76,7 +76,6 @@ describe('the lease of a stuck compensation', () => {
     const { steps } = await store.recordFacts(order, {
       recalled,
       actions: [{ ...resolve, step: 'payment', nth: 1 }],
-      leased: 'all',
     });
 
     assert.deepEqual(

@@ -38,9 +38,8 @@ describe('a stuck call whose success reaches Postgres, but not Temporal', () => 
 
   before(async () => {
     const { startWorker, ...servers } = await openLibraryServers();
-    const options = { ...servers, isUpgraded: () => true };
     client = servers.client;
-    sagas = { trips: bindSaga(tripSaga, options), payouts: bindSaga(payoutSaga, options) };
+    sagas = { trips: bindSaga(tripSaga, servers), payouts: bindSaga(payoutSaga, servers) };
     stop = await startWorker([sagas.trips, sagas.payouts], {
       book: ({ what }: { what: string }) =>
         what === 'hotel'

@@ -125,7 +125,7 @@ describe('a saga’s steps', () => {
       const tour = await rig.start({ car: () => reject() }, { needsApproval: true });
       await until(async () => (await rig.tours.waitingRow('me', tour.id)) !== undefined);
 
-      await rig.tours.recall((await rig.tours.options.store.read('me', tour.id))!);
+      await rig.tours.storeHistoryFacts((await rig.tours.options.store.read('me', tour.id))!);
 
       assert.equal((await tour.view()).status, 'processing');
       await rig.tours.cancel('me', tour.id);

@@ -104,7 +104,7 @@ describe('a stuck call of a library saga, after a restore of Postgres,', () => {
     const trip = await rig.stuckAndHolding(1, 'hotel');
     const restore = await trip.backUp();
     await trip.handle.terminate();
-    await trip.act('resolve', 'by phone', rig.withoutTemporal(true));
+    await trip.act('resolve', 'by phone', rig.withoutTemporal());
     await trip.recover();
     await trip.untilHeld();
     await restore();
@@ -155,13 +155,13 @@ describe('a stuck call of a library saga, after a restore of Postgres,', () => {
       ...getHandle(workflowId, runId),
       ...(workflowId === first.workflowId && { describe: () => Promise.resolve(first) }),
     });
-    await reader.recall(row);
+    await reader.storeHistoryFacts(row);
     client.workflow.getHandle = getHandle;
     await trip.act('resolve', 'by phone', unattended);
     await trip.repair.terminate();
     await restore();
 
-    await reader.recall(row);
+    await reader.storeHistoryFacts(row);
 
     assert.deepEqual(actionsOn(await trip.step()), ['resolve']);
     await trip.recover();

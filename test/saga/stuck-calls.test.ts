@@ -47,7 +47,7 @@ describe('a stuck call of a library saga', () => {
     it('is stored while Temporal is down, and delivered by the reconciler', async () => {
       const trip = await rig.stuck();
 
-      assert.equal(await trip.act('resolve', 'by phone', rig.withoutTemporal(true)), true);
+      assert.equal(await trip.act('resolve', 'by phone', rig.withoutTemporal()), true);
 
       const { compensationState, outcomeUnknown } = await trip.step();
       assert.deepEqual([compensationState, outcomeUnknown], ['resolved', true]);
@@ -57,17 +57,6 @@ describe('a stuck call of a library saga', () => {
         [(await trip.view()).reason, trip.calls],
         ['resolved-by-operator', ['flight']],
       );
-    });
-
-    it('is final only once the workflow confirms it, while older workers may run', async () => {
-      const trip = await rig.stuck();
-
-      await trip.act('resolve', 'by phone', rig.withoutTemporal(false));
-
-      assert.equal((await trip.step()).compensationState, 'stuck');
-      await trip.recover();
-      await trip.handle.result();
-      assert.equal((await trip.step()).compensationState, 'resolved');
     });
 
     for (const [how, state, reason] of [

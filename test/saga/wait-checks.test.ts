@@ -77,7 +77,7 @@ describe('sagas that wait', () => {
 
   it('are all checked by the reconciler while one of them fails', async () => {
     const { store } = bind({ isPending }).options;
-    const suspects = async () => (await store.suspectWaiting(0, 3_600, 500)).length;
+    const suspects = async () => (await store.suspectWaiting(0, { visa: 3_600 }, 500)).length;
     await addRows('waiting', 20, '1 minute');
     assert.equal(await suspects(), 5);
 
@@ -154,7 +154,7 @@ describe('sagas that wait', () => {
       assert.deepEqual((await round(sweep)).woken, ['v1', 'v2']);
     });
 
-    it('keep polling while older workers may run, and without wait checks', async () => {
+    it('keep polling without wait checks', async () => {
       const isSwept = async (visas: BoundSaga<Trip>): Promise<boolean> => {
         const request = { tenant: 'me', route: '/visas', key: randomUUID(), body: {} };
         const { body } = await visas.submit({ ...request, waitSeconds: 0 }, (id) => ({ id }));
@@ -166,10 +166,6 @@ describe('sagas that wait', () => {
       const unserved = { taskQueue: randomUUID() };
 
       assert.equal(await isSwept(bind({ isPending }, unserved)), true);
-      assert.equal(
-        await isSwept(bind({ isPending }, { ...unserved, isUpgraded: () => false })),
-        false,
-      );
       assert.equal(await isSwept(bind(undefined, unserved)), false);
     });
 

@@ -19,14 +19,6 @@ export type Conformance = (exchange: Exchange) => void;
 /** A final problem has these only if the service gave them. */
 const SERVICE_FIELDS = ['declineCode', 'skus'];
 
-/**
- * An API of 0.1.0 shows a stored step as it is. If `upgrade --force` has left one running, a resolve has `terms`, and a
- * step that has waited has `expiresAt`.
- */
-function withoutNewFields(this: object, key: string, value: unknown): unknown {
-  return key === 'terms' || (key === 'expiresAt' && 'waitingSince' in this) ? undefined : value;
-}
-
 /** Checks responses against the OpenAPI document: status, media type, headers, and no undocumented field. */
 export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
   const ajv = new Ajv2020({ strict: false, validateSchema: false, allErrors: true });
@@ -36,8 +28,6 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
     const escaped = pointer.map((part) => part.replaceAll('~', '~0').replaceAll('/', '~1'));
     return ajv.getSchema(`document#/${escaped.map(encodeURIComponent).join('/')}`);
   };
-
-  const isRelease = document.paths?.['/caller'] === undefined;
 
   return ({ method, path, status, header, body }) => {
     const label = `${method} ${path} returned ${status} ${body.slice(0, 300)}`;
@@ -84,13 +74,7 @@ export function conformanceTo(document: OpenAPIV3_1.Document): Conformance {
           'schema',
         );
     assert.ok(validate, `${label}: ${type} without a schema`);
-    const values = isStream
-      ? eventsOf(body)
-      : [JSON.parse(body, isRelease ? withoutNewFields : undefined) as unknown];
-    // A released API replays the stored response of a newer worker as it is.
-    if (isRelease && type === 'application/problem+json') {
-      for (const field of SERVICE_FIELDS) Reflect.deleteProperty(values[0] as object, field);
-    }
+    const values = isStream ? eventsOf(body) : [JSON.parse(body) as unknown];
     for (const value of values) {
       assert.ok(validate(value), `${label}: ${ajv.errorsText(validate.errors)}`);
     }

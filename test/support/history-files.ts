@@ -9,10 +9,10 @@ export interface StoredHistory {
   readonly events: Record<string, Record<string, unknown>>[];
 }
 
-/** Paths such as `0.1.0/confirmed.json`, for every release and every ending. */
+/** Paths such as `dd6131c/confirmed.json`, for every release and every ending. No code replays those of `version-1`. */
 export const historyFiles = (folder: URL): string[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.json'))
+    .filter((name) => name.endsWith('.json') && !name.startsWith('version-1'))
     .sort();
 
 export const loadHistory = async (file: URL): Promise<StoredHistory> =>

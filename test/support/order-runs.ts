@@ -3,7 +3,7 @@ import type { WorkflowHandle } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import type { Order } from '../../src/domain/order.js';
 import type { SagaOutcome, SagaProgress, SagaStart } from '../../src/saga/common/index.js';
-import { anInput, asVersion1, memoOf } from './orders.js';
+import { anInput, memoOf } from './orders.js';
 import { sharedTemporal } from './temporal.js';
 import { until } from './until.js';
 import { startWorkflowWorker } from './workflow-worker.js';
@@ -29,10 +29,10 @@ export async function startOrderRuns(dataConverter?: DataConverter, otherActivit
   // Without a run ID, because a reset continues in another run.
   const handleOf = (workflowId: string): OrderHandle => client.workflow.getHandle(workflowId);
 
-  async function start(scenario: Scenario, input: SagaStart<Order> = anInput(), version = 2) {
+  async function start(scenario: Scenario, input: SagaStart<Order> = anInput()) {
     const seen = await world.prepare(input, scenario);
     const { id, workflowId } = input;
-    const args = [version === 1 ? asVersion1(input) : input];
+    const args = [input];
     await client.workflow.start('placeOrder', { taskQueue, workflowId, args, memo: memoOf(input) });
     return { handle: handleOf(workflowId), seen, id, input };
   }

@@ -6,11 +6,9 @@ import type { Order } from '../../src/domain/order.js';
 import { bindOrders } from '../../src/orders/bind-orders.js';
 import type { Orders } from '../../src/orders/bind-orders.js';
 import { bindRefunds } from '../../src/orders/bind-refunds.js';
-import { version1Workflows } from '../../src/orders/legacy/input.js';
 import { parseConfig } from '../../src/platform/config.js';
 import { createLogger } from '../../src/platform/logger.js';
 import { PAYMENT_CAPABILITIES } from '../../src/platform/payment-config.js';
-import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { workflowOptions } from '../../src/saga/client/temporal/workflow-options.js';
 import { planFor } from '../../src/saga/common/index.js';
 import type { Limits, SagaStart } from '../../src/saga/common/index.js';
@@ -76,10 +74,6 @@ export function anOlderInput(
   };
 }
 
-/** The same start as de654b5 would send it. */
-export const asVersion1 = (start: SagaStart<Order>, isRepair = false): unknown =>
-  version1Workflows(undefined as never, SILENT).encode(start, isRepair);
-
 export const memoOf = ({ record, id }: SagaStart<Order>) => ({ ...record, resourceId: id });
 
 export const workflowIdOf = (order: Order): string => `order-${hex(order.orderId).slice(0, 32)}`;
@@ -96,11 +90,10 @@ export const boundRefunds = (pool: pg.Pool, client: Client, taskQueue: string) =
 
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-/** Asks the API's own code for an order's workflow input, at the newest level and with every payment capability. */
+/** Asks the API's own code for an order's workflow input, with every payment capability. */
 export async function loadApiStart(): Promise<void> {
   const config = parseConfig({ PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() });
-  const pool = { query: () => Promise.resolve({ rows: [{ level: NEWEST_LEVEL }] }) };
-  const { options } = bindOrders(config, SILENT, pool as unknown as pg.Pool, new Client());
+  const { options } = bindOrders(config, SILENT, {} as pg.Pool, new Client());
   const saga = anOlderInput();
   const { args } = await workflowOptions(orderSaga, options, saga, saga.record, {});
   apiStart = args[0] as SagaStart<Order>;

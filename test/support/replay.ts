@@ -2,6 +2,7 @@ import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { WorkflowBundleOption } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
+import { OUTDATED_RUN } from '../../src/saga/model/index.js';
 import { replayFailures } from './replay-server.js';
 import type { ReplayFailure } from './replay-server.js';
 import { expectBug } from './bugs.js';
@@ -40,10 +41,11 @@ export async function replay(
   if (error !== undefined) throw error;
 }
 
-/** The runs on a server that a worker of the current build could not take over. */
+/** The runs on a server that a worker of the current build could not take over. Recovery replaces those of version 1. */
 export async function unreplayable(client: Client): Promise<readonly ReplayFailure[]> {
   const { codePath } = await workflowBundle();
-  return thenRemoveHooks(() => replayFailures(client, codePath));
+  const failures = await thenRemoveHooks(() => replayFailures(client, codePath));
+  return failures.filter(({ message }) => !message.includes(OUTDATED_RUN));
 }
 
 let replays = 0;

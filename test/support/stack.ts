@@ -28,6 +28,8 @@ export interface RunningStack extends ApiClient {
   readonly ordersPool: pg.Pool;
   readonly pid: (name: ProcessName) => Promise<number>;
   readonly log: (name: ProcessName) => Promise<string>;
+  /** What the launcher has printed since its last start. */
+  readonly output: () => string;
   /** Kills a process, and waits until the launcher has restarted it. */
   readonly kill: (name: ProcessName) => Promise<void>;
   /** Kills a process, and acts before the launcher restarts it. */
@@ -151,6 +153,7 @@ export async function startStack(
       const isInApp = env['SPLIT_ROLES'] === 'off' && (name === 'api' || name === 'worker');
       return readFile(join(base.DATA_DIR, 'logs', `${isInApp ? 'app' : name}.log`), 'utf8');
     },
+    output: () => launcher.output(),
     kill: async (name) => {
       const pid = await stack.pid(name);
       process.kill(pid, 'SIGKILL');

@@ -34,7 +34,7 @@ export async function startTripRig() {
   const { taskQueue, pool, client, startWorker } = await openLibraryServers();
   const services = new Map<string, { unbook: Unbook; calls: string[]; input: Omit<Trip, 'id'> }>();
   const bind = (options: Partial<SagaOptions<Trip>> = {}) =>
-    bindSaga(tripSaga, { client, pool, taskQueue, isUpgraded: () => true, ...options });
+    bindSaga(tripSaga, { client, pool, taskQueue, ...options });
   const trips = bind();
 
   const activities: TripActivities = {
@@ -107,10 +107,10 @@ export async function startTripRig() {
     return { ...trip, end, untilHeld };
   }
 
-  const withoutTemporal = (isUpgraded: boolean) => {
+  const withoutTemporal = () => {
     const down = Object.create(client.connection) as Client['connection'];
     down.withDeadline = () => Promise.reject(new TemporalTimeout(0));
-    return bind({ client: new Client({ connection: down }), isUpgraded: () => isUpgraded });
+    return bind({ client: new Client({ connection: down }) });
   };
 
   async function backUp(table: Table, id: string): Promise<string> {

@@ -5,8 +5,8 @@ import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type pg from 'pg';
 import type { Activities } from '../../src/activities/index.js';
 import type { Orders } from '../../src/orders/bind-orders.js';
-import { version1Activities, version1Steps } from '../../src/orders/legacy/activities.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
+import { refuseOutdatedCalls } from '../../src/worker/outdated-calls.js';
 import { boundOrders, boundRefunds } from './orders.js';
 import { sharedTemporal } from './temporal.js';
 import { timeSkippingConnection } from './time-skipping.js';
@@ -26,7 +26,7 @@ export interface WorkflowWorker {
   readonly stop: () => Promise<void>;
 }
 
-/** The options of a worker that runs both workflow versions with the product's plugin and store. */
+/** The options of a worker that runs the workflows with the product's plugin and store. */
 export async function workerOptions(
   orders: Orders,
   { activities, interceptor }: WorkerDependencies,
@@ -36,8 +36,8 @@ export async function workerOptions(
   return {
     taskQueue,
     workflowBundle: await workflowBundle(),
-    activities: { ...activities, ...version1Activities(orders) },
-    interceptors: { activity: [...(interceptor ? [interceptor] : []), version1Steps] },
+    activities,
+    interceptors: { activity: [...(interceptor ? [interceptor] : []), refuseOutdatedCalls] },
     plugins: [sagaPlugin({ sagas, untouchedSeconds: 0, schedules: false })],
   };
 }

@@ -70,15 +70,12 @@ export interface OrderWorld {
   readonly effects: Map<string, 'done' | 'refused' | 'voided' | 'undone'>;
 }
 
-/** The store activities of both workflow versions. */
+/** The store activities. */
 const WRITES: Readonly<Record<string, Operation>> = {
   commitSaga: 'save',
   finishSaga: 'save',
   abortSaga: 'decide',
   recordStuckCompensation: 'attention',
-  recordOutcome: 'save',
-  decideToUndo: 'decide',
-  recordAttention: 'attention',
 };
 
 const FORWARD = {
@@ -162,13 +159,11 @@ export async function createWorld() {
         const operation = WRITES[info.activityType];
         if (operation === undefined) return next(input);
         // The write of an operator's action has only the saga's id.
-        const {
-          id = '',
-          start,
-          order,
-        } = input.args[0] as { id?: string; start?: SagaStart; order?: Order };
-        const orderId =
-          ((start?.input as Order | undefined) ?? order)?.orderId ?? orderIds.get(id)!;
+        const { id = '', start } = input.args[0] as {
+          id?: string;
+          start?: Partial<SagaStart<Order>>;
+        };
+        const orderId = start?.input?.orderId ?? orderIds.get(id)!;
         orderIds.set(id, orderId);
         await record(orderId, operation, '');
         return next(input);

@@ -129,16 +129,6 @@ describe('the webhook routes', () => {
     assert.doesNotMatch(JSON.stringify(shown), /hunter|jo:|am86/);
   });
 
-  it('reject credentials until the upgrade', async () => {
-    const older = await startApi({ config: { webhookAllowPrivate: true } });
-    await older.database.pool.query('update settings set workflow_version = 2');
-    const { json } = await older
-      .post({ url: '/webhook-endpoints', body: { url: withLogin('jo:pw') } })
-      .finally(older.stop);
-
-    assert.match(String(json['detail']), /^body\/url .*order-saga upgrade/);
-  });
-
   it('recover a disabled endpoint’s events and enable it, unless the time is invalid', async () => {
     const path = pathOf(await register());
     await patch(path, { status: 'disabled' });

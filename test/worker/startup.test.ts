@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { temporaryFolder } from '../support/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { NEWEST_LEVEL } from '../../src/platform/postgres/upgrade-level.js';
 import { connectTemporal, temporalConfig } from '../../src/platform/temporal/connect.js';
 import { pollersOf } from '../../src/platform/temporal/pollers.js';
 import { startAddedServices } from '../support/added-steps.js';
@@ -13,8 +12,7 @@ import { built, ROOT } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import { startProcess } from '../support/process.js';
 import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
-import { apiClient, isUp } from '../support/wire.js';
+import { isUp } from '../support/wire.js';
 
 const PROCESSES = {
   api: ['orders', 'DATABASE_URL', 'PORT'],
@@ -108,69 +106,6 @@ describe('a starting process', () => {
 
     await database.makeReadOnly(false);
     await worker.waitUntil(async () => (await pollers()).length > 0);
-  });
-
-  describe('whose database has a higher level, at its start or later,', () => {
-    const TOO_HIGH = `at upgrade level ${NEWEST_LEVEL + 1}, but`;
-
-    async function startOutdated(name: 'api' | 'worker') {
-      const { url, pool } = await databaseOf(name);
-      const setLevel = (level: number) =>
-        pool.query('update settings set workflow_version = $1', [level]);
-      await setLevel(NEWEST_LEVEL + 1);
-      return { ...(await start(name, url)), pool, setLevel };
-    }
-
-    it('accepts no order, and still serves reads', async () => {
-      const { url, pool, setLevel, startupSays, read } = await startOutdated('api');
-      const api = apiClient(url);
-      const post = () =>
-        api.post(
-          { userId: 'u1', amount: 1 },
-          { token: 'token', headers: { prefer: 'respond-async' } },
-        );
-
-      const atStart = await post();
-      await startupSays(TOO_HIGH);
-      await setLevel(NEWEST_LEVEL);
-      await startupSays('started');
-      await until(async () => /"search-attributes","ok":true/.test(await read('/readyz')));
-      assert.equal((await post()).status, 202);
-      await setLevel(NEWEST_LEVEL + 1);
-      await startupSays(TOO_HIGH);
-
-      for (const { status, text } of [atStart, await post()]) {
-        assert.equal(status, 503);
-        assert.ok(text.includes(TOO_HIGH), text);
-      }
-      assert.equal((await pool.query('table orders')).rowCount, 1);
-      assert.equal((await api.get('/orders', 'token')).status, 200);
-      assert.ok((await read('/readyz')).includes(TOO_HIGH));
-    });
-
-    it('takes no work', async () => {
-      const worker = await startOutdated('worker');
-      const { client, close } = connectTemporal(temporalConfig(worker.env));
-      cleanups.push(close);
-
-      for (const earlierRuns of [0, 1]) {
-        await worker.startupSays(TOO_HIGH);
-        assert.equal(await worker.statusOf('/readyz'), 503);
-        assert.equal(worker.output().match(/worker is running/g)?.length ?? 0, earlierRuns);
-
-        await worker.setLevel(NEWEST_LEVEL);
-        await worker.waitUntil(() => isUp(`${worker.url}/readyz`));
-        await client.workflow.execute('purgeClaims', {
-          taskQueue: worker.env.TASK_QUEUE,
-          workflowId: randomUUID(),
-        });
-        await worker.setLevel(NEWEST_LEVEL + 1);
-      }
-
-      await worker.startupSays(TOO_HIGH);
-      await worker.stop();
-      assert.equal(await worker.exitCode, 0);
-    });
   });
 
   it('names a wrong password without the user or the host, and still stops', async () => {

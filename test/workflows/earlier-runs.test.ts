@@ -13,7 +13,7 @@ import {
   untilStuck,
 } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, asVersion1, memoOf, PLAN } from '../support/orders.js';
+import { anInput, memoOf, PLAN } from '../support/orders.js';
 import { resetTo, resetToStart } from '../support/reset.js';
 import { until } from '../support/until.js';
 import { startWorkflowWorker } from '../support/workflow-worker.js';
@@ -52,36 +52,33 @@ describe('an order that an earlier run may have worked on', () => {
     assert.equal(operationsOf(seen), 'charge decide refund save');
   });
 
-  for (const version of [1, 2]) {
-    it(`repeats no compensation that an operator has resolved: version ${version}`, async () => {
-      const input = anInput();
-      const [payment, inventory] = pendingSteps(orderSaga, input.id, PLAN) as [
-        StepRecord,
-        StepRecord,
-      ];
-      const at = '2026-01-01T00:00:00.000Z';
-      const interventions = [{ action: 'resolve', who: 'ada', why: 'paid', at }] as const;
-      const storedSteps = [
-        { ...payment, compensationState: 'resolved', interventions } as const,
-        inventory,
-      ];
+  it('repeats no compensation that an operator has resolved', async () => {
+    const input = anInput();
+    const [payment, inventory] = pendingSteps(orderSaga, input.id, PLAN) as [
+      StepRecord,
+      StepRecord,
+    ];
+    const at = '2026-01-01T00:00:00.000Z';
+    const interventions = [{ action: 'resolve', who: 'ada', why: 'paid', at }] as const;
+    const storedSteps = [
+      { ...payment, compensationState: 'resolved', interventions } as const,
+      inventory,
+    ];
 
-      const { ends, seen, handle } = await runs.run(
-        { ...DONE, decided: 'out-of-stock', storedSteps },
-        input,
-        version,
-      );
+    const { ends, seen, handle } = await runs.run(
+      { ...DONE, decided: 'out-of-stock', storedSteps },
+      input,
+    );
 
-      assert.deepEqual([ends, operationsOf(seen)], ['resolved-by-operator', 'decide release save']);
-      assert.deepEqual(paymentStepOf(await progressOf(handle))?.interventions, interventions);
-    });
+    assert.deepEqual([ends, operationsOf(seen)], ['resolved-by-operator', 'decide release save']);
+    assert.deepEqual(paymentStepOf(await progressOf(handle))?.interventions, interventions);
+  });
 
-    it(`calls no service for an order that is committed: version ${version}`, async () => {
-      const { ends, seen } = await runs.run({ ...SOLD_OUT, decided: 'keep' }, anInput(), version);
+  it('calls no service for an order that is committed', async () => {
+    const { ends, seen } = await runs.run({ ...SOLD_OUT, decided: 'keep' });
 
-      assert.deepEqual([ends, seen.calls.filter(({ key }) => key !== '')], ['confirmed', []]);
-    });
-  }
+    assert.deepEqual([ends, seen.calls.filter(({ key }) => key !== '')], ['confirmed', []]);
+  });
 
   it('compensates an order whose cancel is only in its row', async () => {
     const input = anInput();
@@ -172,24 +169,22 @@ describe('an order that an earlier run may have worked on', () => {
       );
     });
 
-    for (const version of [1, 2]) {
-      it(`stays confirmed if a repair starts anyway: version ${version}`, async () => {
-        const { input, seen } = await confirmed();
-        await restoreBackup(input, 'open');
-        const start = { ...input, isFirstStart: false };
-        const args = [version === 1 ? asVersion1(start, true) : start];
-        const workflowId = `repair-${input.id}`;
+    it('stays confirmed if a repair starts anyway', async () => {
+      const { input, seen } = await confirmed();
+      await restoreBackup(input, 'open');
+      const start = { ...input, isFirstStart: false };
+      const args = [start];
+      const workflowId = `repair-${input.id}`;
 
-        await runs.client.workflow.execute('repairOrder', {
-          taskQueue: runs.taskQueue,
-          workflowId,
-          args,
-          memo: memoOf(input),
-        });
-
-        assert.deepEqual([await runs.world.stored(input.id), effectsHeld(seen)], ['confirmed', 2]);
+      await runs.client.workflow.execute('repairOrder', {
+        taskQueue: runs.taskQueue,
+        workflowId,
+        args,
+        memo: memoOf(input),
       });
-    }
+
+      assert.deepEqual([await runs.world.stored(input.id), effectsHeld(seen)], ['confirmed', 2]);
+    });
 
     it('stays confirmed after a reset and a cancel', async () => {
       const { input, seen, handle } = await confirmed();
@@ -205,36 +200,30 @@ describe('an order that an earlier run may have worked on', () => {
       );
     });
 
-    for (const version of [1, 2]) {
-      for (const [inventory, rejected, states] of [
-        ['refused', 'refund', ['resolved', 'none']],
-        ['unknown-happened', 'release', ['done', 'resolved']],
-      ] as const) {
-        it(`says who paid, if an operator resolved its ${rejected}: version ${version}`, async () => {
-          const undoFails = ({ operation }: Call) => (operation === rejected ? 'never' : undefined);
-          const { input, handle } = await runs.start(
-            { ...DONE, inventory, undoFails },
-            anInput(),
-            version,
-          );
-          await untilStuck(handle);
-          const step = rejected === 'refund' ? 'payment' : 'inventory';
-          await handle.signal('resolveUndo', { step, who: 'ada', why: 'by hand' });
-          await handle.result();
-          await restoreBackup(input, 'lost');
+    for (const [inventory, rejected, states] of [
+      ['refused', 'refund', ['resolved', 'none']],
+      ['unknown-happened', 'release', ['done', 'resolved']],
+    ] as const) {
+      it(`says who paid, if an operator resolved its ${rejected}`, async () => {
+        const undoFails = ({ operation }: Call) => (operation === rejected ? 'never' : undefined);
+        const { input, handle } = await runs.start({ ...DONE, inventory, undoFails });
+        await untilStuck(handle);
+        const step = rejected === 'refund' ? 'payment' : 'inventory';
+        await handle.signal('resolveUndo', { step, who: 'ada', why: 'by hand' });
+        await handle.result();
+        await restoreBackup(input, 'lost');
 
-          await runs.orders.restoreRows(input.workflowId);
+        await runs.orders.restoreRows(input.workflowId);
 
-          const { steps } = (await runs.world.store.read('demo', input.id))!;
-          assert.deepEqual(
-            ['payment', 'inventory'].map(
-              (name) => steps?.find((one) => one.name === name)?.compensationState,
-            ),
-            states,
-          );
-          assert.equal(steps?.flatMap((one) => one.interventions ?? []).length, 1);
-        });
-      }
+        const { steps } = (await runs.world.store.read('demo', input.id))!;
+        assert.deepEqual(
+          ['payment', 'inventory'].map(
+            (name) => steps?.find((one) => one.name === name)?.compensationState,
+          ),
+          states,
+        );
+        assert.equal(steps?.flatMap((one) => one.interventions ?? []).length, 1);
+      });
     }
 
     it('stays resolved after a reset, though the goods are back in stock', async () => {

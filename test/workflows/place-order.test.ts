@@ -85,11 +85,7 @@ describe('placeOrder', () => {
   });
   after(() => runs.stop());
 
-  async function runCase(
-    { cancelAt, ...services }: Case,
-    inputOf: typeof anInput,
-    version: number,
-  ) {
+  async function runCase({ cancelAt, ...services }: Case, inputOf: typeof anInput) {
     const input = inputOf();
     const handle = runs.handleOf(input.workflowId);
     const step = { charge: services.payment, reserve: services.inventory }[cancelAt as string];
@@ -101,13 +97,12 @@ describe('placeOrder', () => {
         (await eventsOf(handle)).some((event) => event.activityTaskCancelRequestedEventAttributes),
       );
     };
-    return runs.run({ ...services, onCall }, input, version);
+    return runs.run({ ...services, onCall }, input);
   }
 
-  for (const [kind, cases, inputOf, version] of [
-    ['version 2', CASES, anInput, 2],
-    ['an older order or a library user', WITHOUT_CANCELS, anOlderInput, 2],
-    ['version 1', WITHOUT_CANCELS, anOlderInput, 1],
+  for (const [kind, cases, inputOf] of [
+    ['a new order', CASES, anInput],
+    ['an older order or a library user', WITHOUT_CANCELS, anOlderInput],
   ] as const) {
     describe(`of ${kind}, whatever its steps return and wherever a cancel comes,`, () => {
       const tests = new Map<Case, Mocha.Test>();
@@ -117,9 +112,7 @@ describe('placeOrder', () => {
         // The cases run concurrently, because each workflow skips time by itself.
         const limit = pLimit(6);
         const selected = cases.filter((one) => isSelected(tests.get(one)!));
-        started = new Map(
-          selected.map((one) => [one, limit(() => runCase(one, inputOf, version))]),
-        );
+        started = new Map(selected.map((one) => [one, limit(() => runCase(one, inputOf))]));
       });
       // With `--bail`, some are still running.
       after(() => Promise.allSettled(started.values()));
@@ -128,7 +121,7 @@ describe('placeOrder', () => {
         const test =
           it(`ends correctly: payment ${one.payment}, inventory ${one.inventory}, cancel at ${one.cancelAt}`, async () => {
             const { ends, seen, id, input } = await started.get(one)!;
-            const lastStep = version === 1 ? 'inventory' : input.plan.at(-1)!;
+            const lastStep = input.plan.at(-1)!;
 
             assert.deepEqual([operationsOf(seen), ends], expected(one, lastStep));
             assert.equal(await runs.world.stored(id), ends);

@@ -95,32 +95,26 @@ describe('a compensation that fails', () => {
     ]);
   });
 
-  for (const version of [1, 2]) {
-    it(`ends when an operator resolves it, and stores both names: version ${version}`, async () => {
-      const { handle, id } = await runs.start(
-        { ...SOLD_OUT, undoFails: () => 'never' },
-        anInput(),
-        version,
-      );
-      await untilStuck(handle);
+  it('ends when an operator resolves it, and stores both names', async () => {
+    const { handle, id } = await runs.start({ ...SOLD_OUT, undoFails: () => 'never' });
+    await untilStuck(handle);
 
-      await handle.signal('resolveUndo', { ...ADA, operator: 'ops' });
+    await handle.signal('resolveUndo', { ...ADA, operator: 'ops' });
 
-      assert.equal(await endOf(handle), 'resolved-by-operator');
-      assert.equal(await runs.world.stored(id), 'resolved-by-operator');
-      const payment = paymentStepOf((await runs.world.store.read('demo', id))!);
-      assert.equal(payment?.compensationState, 'resolved');
-      const [{ at, ...intervention } = { at: '' }] = payment.interventions ?? [];
-      assert.deepEqual(intervention, {
-        action: 'resolve',
-        terms: { view: null },
-        who: 'ada',
-        operator: 'ops',
-        why: ADA.why,
-      });
-      assert.ok(Date.parse(at) > 0);
+    assert.equal(await endOf(handle), 'resolved-by-operator');
+    assert.equal(await runs.world.stored(id), 'resolved-by-operator');
+    const payment = paymentStepOf((await runs.world.store.read('demo', id))!);
+    assert.equal(payment?.compensationState, 'resolved');
+    const [{ at, ...intervention } = { at: '' }] = payment.interventions ?? [];
+    assert.deepEqual(intervention, {
+      action: 'resolve',
+      terms: { view: null },
+      who: 'ada',
+      operator: 'ops',
+      why: ADA.why,
     });
-  }
+    assert.ok(Date.parse(at) > 0);
+  });
 
   it('keeps every operator action, even if the call succeeds meanwhile', async () => {
     const input = anInput();

@@ -164,14 +164,6 @@ describe('an order', () => {
 
       assert.deepEqual([await endOf(handle), effectsHeld(seen)], ['order-cancelled', 0]);
     });
-
-    it('never counts as paid on workflow version 1, which cannot wait', async () => {
-      const input = anInput(anOrder(), { stepDeadlineMs: 12_000 });
-
-      const { ends, seen } = await runs.run({ ...DONE, instead: pendingFor(Infinity) }, input, 1);
-
-      assert.deepEqual([ends, countOf(seen, 'reserve')], ['payment-unavailable', 0]);
-    });
   });
 
   it('stays in its review while the service returns only 429 for longer than a step may', async () => {

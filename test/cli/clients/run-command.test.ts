@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createClientStore } from '../../../src/platform/client-store.js';
 import type { ClientStore } from '../../../src/platform/client-store.js';
-import { raiseLevel } from '../../../src/platform/postgres/upgrade-level.js';
 import { digestOfToken } from '../../../src/platform/tokens.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
@@ -60,15 +59,6 @@ describe('order-saga clients', () => {
     ]) {
       assert.equal((await run(...args)).exitCode, 2, args.join(' '));
     }
-  });
-
-  it('adds no limited token before the upgrade', async () => {
-    await database.pool.query('update settings set workflow_version = 2');
-    const { exitCode, err } = await run('add', aName(), '--operator', '--read-only');
-    await raiseLevel(database.pool);
-
-    assert.equal(exitCode, 1);
-    assert.match(err, /order-saga upgrade/);
   });
 
   it('neither stores a token nor prints it again', async () => {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { EXIT } from '../../../src/cli/exit-codes.js';
 import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.js';
-import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { command, jsonOf } from '../../cli/command.js';
 import { ended } from '../../support/money.js';
 import { shortTimeoutStack } from '../../support/stack.js';
@@ -47,8 +46,6 @@ describe('the money of an order of 3000 after a person steps in', () => {
   const refundable = async () => (await requestRefund(9_999)).json['refundable'];
   const paidByProvider = async () =>
     (await stack.payment.kinds(orderId)).filter((kind) => kind === 'refund').length;
-  const setLevel = (level: number) =>
-    stack.ordersPool.query('update settings set workflow_version = $1', [level]);
   const untilKept = (amount?: number) => until(async () => (await order()).amountKept === amount);
   const untilRefund = (status: string) => until(async () => (await refund()).status === status);
 
@@ -393,30 +390,6 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await untilRefund('succeeded');
     });
 
-    it('is not retried in bulk below level 4', async () => {
-      await stickRefund();
-      await setLevel(3);
-      try {
-        const env = {
-          ORDER_SAGA_URL: await stack.startApi(),
-          ORDER_SAGA_OPERATOR_TOKEN: 'ops-token',
-        };
-
-        const { exitCode, err } = await command(env, [
-          'ops',
-          'retry-refund',
-          '--all',
-          '--why',
-          'x',
-        ]);
-
-        assert.equal(exitCode, EXIT.rejected, err);
-        assert.match(err, /0 retried.*--all is off.*order-saga upgrade/s);
-      } finally {
-        await setLevel(NEWEST_LEVEL);
-      }
-    });
-
     it('keeps its date, and so its guard, if the request is repeated after a restore', async () => {
       await stickRefund();
       const { refundId, createdAt } = await refund();
@@ -474,27 +447,23 @@ describe('the money of an order of 3000 after a person steps in', () => {
     await until(async () => !(await refund()).needsAttention);
   });
 
-  it('refuses paidOutside below level 4, and keeps the rules of a resolve from then', async () => {
+  it('keeps the rules of a resolve that was stored without terms', async () => {
     await place({ ...SOLD_OUT, ...SLOW });
-    await setLevel(3);
-    try {
-      const { send } = apiClient(await stack.startApi());
-      const resolveWith = (more: object) =>
-        send(`${path}/resolve`, {
-          token: 'ops-token',
-          body: { step: 'payment', why: 'bank', ...more },
-        });
-      assert.match((await resolveWith(OUTSIDE)).text, /409.*order-saga upgrade/);
-      assert.equal((await resolveWith({})).status, 202);
-    } finally {
-      await setLevel(NEWEST_LEVEL);
-    }
+    const body = { step: 'payment', why: 'bank' };
+    assert.equal((await stack.send(`${path}/resolve`, { token: 'ops-token', body })).status, 202);
     await ended(stack, orderId);
+    await stack.ordersPool.query(
+      `with actions as (update operator_actions set terms = null where saga_id = $1)
+       update orders set steps = steps #- '{0,interventions,0,terms}' where order_id = $1`,
+      [orderId],
+    );
 
     await atProvider('refund-result', FAILED);
 
     assert.equal((await order()).amountKept, undefined);
-    await assertExplained(/resolved before level 4 and counts as paid, but the provider’s refund/);
+    await assertExplained(
+      /resolved without a record of who pays and counts as paid, but the provider’s refund/,
+    );
   });
 
   describe('without the capability changes', () => {

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import { createRandom } from '../../support/random.js';
-import { NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.js';
 import { runRandomTrial } from '../model/random-sequence.js';
 import { controlServices } from '../model/services.js';
@@ -11,13 +10,9 @@ import type { Setting, Trial } from '../model/trial.js';
 import { SEED } from '../../support/seed.js';
 import { startStack, stopStack } from '../../support/stack.js';
 import { controlWorkers } from '../model/workers.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, ALL_RELEASES } from '../upgrade/released-build.js';
 
 const SAGAS = Number(process.env['MODEL_SAGAS'] ?? 40);
 const AT_ONCE = 20;
-
-/** A release whose build runs in place of the current one. */
-const RELEASE = process.env['MODEL_RELEASE'];
 
 const SETTINGS = {
   STEP_TIMEOUT_MS: '2000',
@@ -34,16 +29,12 @@ const FAILING = { refund: 'fails with 503', release: 'works' } as const;
 describe('guarantee: the services and an operator together return money and stock once', () => {
   let setting: Setting;
 
-  before(async function () {
-    this.timeout(BUILD_TIMEOUT_MS);
-    const release = ALL_RELEASES.find(({ commit }) => commit === RELEASE);
-    assert.equal(release?.commit, RELEASE, 'MODEL_RELEASE must name a recorded release.');
-    const stack = await startStack(SETTINGS, release && (await releasedBuild(release)));
+  before(async () => {
+    const stack = await startStack(SETTINGS);
     setting = {
       stack,
       services: await controlServices(stack),
       workers: controlWorkers(stack),
-      level: release?.level ?? NEWEST_LEVEL,
     };
   });
   after(stopStack);

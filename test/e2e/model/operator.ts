@@ -19,10 +19,8 @@ export type Operator = ReturnType<typeof operatorOf>;
  * Simulates an operator who follows the runbook and trusts the API. The services do not see what
  * the operator returns by hand. Each read of the saga also checks the invariants that must always
  * hold.
- *
- * @param level of the build. A refund's routes take `step` from level 3, and a resolve takes `paidOutside` from level 4.
  */
-export function operatorOf(subject: Subject, level: number, way: Start['way']) {
+export function operatorOf(subject: Subject, way: Start['way']) {
   const { stack, services, type, path, debts, provider, log } = subject;
   const [money] = debts;
   const accepted: Accepted[] = [];
@@ -46,7 +44,7 @@ export function operatorOf(subject: Subject, level: number, way: Start['way']) {
 
   /** @returns whether the API accepted it. */
   async function request(action: Action, step: string, namesStep = true): Promise<boolean> {
-    const hasStep = type === 'order' || (namesStep && level >= 3);
+    const hasStep = type === 'order' || namesStep;
     // After the warning, a retry would be the decision to pay both refunds.
     if (
       action === 'retry' &&
@@ -59,10 +57,7 @@ export function operatorOf(subject: Subject, level: number, way: Start['way']) {
     const outside = { action, body: { ...sent.body, paidOutside: true } } as const;
     // With a refund in the dashboard, `paidOutside` would be that decision too.
     const paysOutside =
-      action === 'resolve' &&
-      way === 'paidOutside' &&
-      level >= 4 &&
-      !(await provider.read()).hasDashboardRefund;
+      action === 'resolve' && way === 'paidOutside' && !(await provider.read()).hasDashboardRefund;
     for (const one of paysOutside ? [outside, sent] : [sent]) {
       if (!(await send(one))) continue;
       accepted.push(one);

@@ -24,8 +24,6 @@ export interface Setting {
   readonly stack: RunningStack;
   readonly services: Services;
   readonly workers: Workers;
-  /** The upgrade level of the build under test. */
-  readonly level: number;
 }
 
 /** One saga, and all that a sequence can do to it. */
@@ -54,14 +52,14 @@ type Condition = (view: View | undefined) => boolean | Promise<boolean>;
  * @throws Error with the broken invariant and all that happened to the saga.
  */
 export async function runTrial(
-  { stack, services, workers, level }: Setting,
+  { stack, services, workers }: Setting,
   kind: Kind,
   start: Start,
   play: (trial: Trial) => Promise<void>,
 ): Promise<void> {
   const beforeStart = backupWithoutRows(new Date());
   const subject = await startSubject(stack, services, kind, start);
-  const operator = operatorOf(subject, level, start.way);
+  const operator = operatorOf(subject, start.way);
   const runs = runsOf(subject);
   let checks = 0;
   const trial: Trial = {

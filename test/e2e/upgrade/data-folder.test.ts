@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { freePort } from '../../../src/platform/http/free-port.js';
-import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { createProgram } from '../../faults/program.js';
 import { stackOf } from '../../support/launched-stack.js';
@@ -10,13 +9,21 @@ import { execute } from '../../support/process.js';
 import { unreplayable } from '../../support/replay.js';
 import { startStack } from '../../support/stack.js';
 import type { RunningStack, WireResponse } from '../../support/stack.js';
+import { until } from '../../support/until.js';
 import { apiClient, bytesOf, isUp } from '../../support/wire.js';
+import {
+  FIRST_RUNS_UNITS,
+  itMigratesFirstRuns,
+  resolveInTemporal,
+  stageFirstRuns,
+} from './first-format.js';
+import type { FirstRuns } from './first-format.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 import { lacksChanges, scenariosOf, settingsOf } from './scenarios.js';
 import { assertBacklogEnds, BACKLOG_UNITS, stageBacklog } from './staged-backlog.js';
 import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
 import type { StagedMoney } from './staged-money.js';
-import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
+import { assertEndsCorrectly, inputVersionOf, stageOrders, untilChecked } from './staged-orders.js';
 import type { StagedOrders } from './staged-orders.js';
 import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
 import type { StagedRefunds } from './staged-refunds.js';
@@ -34,7 +41,8 @@ for (const release of RELEASES) {
     let money: StagedMoney;
     let webhooks: StagedWebhooks | undefined;
     let shop: Shop;
-    let backlog: readonly Placed[] = [];
+    let backlog: readonly Placed[];
+    let firstRuns: FirstRuns | undefined;
     let clientRequest: { key: string; token: string };
     let clientResponse: WireResponse;
 
@@ -48,6 +56,7 @@ for (const release of RELEASES) {
       const added = await execute(process.execPath, args, options);
       clientRequest = { key: 'stored-client', token: added.stdout.trim() };
       clientResponse = await stack.post(ORDER, clientRequest);
+      if (release.format === 1) firstRuns = await stageFirstRuns(stack);
       orders = await (release.format >= 2
         ? withApi(stack, root, { PAYMENT_CAPTURE: 'manual' }, (url) =>
             stageOrders(stack, release, url),
@@ -58,8 +67,7 @@ for (const release of RELEASES) {
       await shop.stage(stack);
       if (release.format >= 2) webhooks = await stageWebhooks(stack);
 
-      if (release.format >= 4) backlog = await upgradeWithBacklog(stack, root);
-      else await stack.upgrade();
+      backlog = await upgradeWithBacklog(stack, root, firstRuns);
       stack = { ...stack, showsPaymentUnread: lacksChanges(release) };
     });
     after(async () => {
@@ -71,6 +79,19 @@ for (const release of RELEASES) {
       it('delivers the webhooks that were undelivered', () => webhooks!.assertDelivered(stack));
     }
 
+    // The services have lost their faults and their calls in the restart, so any call would show.
+    it('makes no call for a compensation that was rejected, until an operator acts', async () => {
+      const stuck = [...orders].flatMap(([{ operatorAction }, { orderId }]) =>
+        operatorAction ? orderId : [],
+      );
+
+      await Promise.all(stuck.map((orderId) => untilChecked(stack, orderId)));
+
+      assert.deepEqual((await Promise.all(stuck.map((id) => stack.payment.calls(id)))).flat(), []);
+    });
+
+    if (release.format === 1) itMigratesFirstRuns(() => [stack, firstRuns!]);
+
     for (const scenario of scenariosOf(release)) {
       it(`ends and replays an order that was ${scenario.name}`, async () => {
         const order = orders.get(scenario)!;
@@ -80,8 +101,10 @@ for (const release of RELEASES) {
         // A service forgets its calls when it stops, so these show that the current build did the remaining work.
         const hadWorkLeft = order.response === undefined && scenario.operatorAction !== 'resolve';
         // From format 5, the refund does not wait for a release that fails.
-        const isReleasing = scenario.faults?.at(-1)?.operation === 'release';
-        const service = isReleasing ? stack.inventory : stack.payment;
+        const isAtInventory = ['reserve', 'release'].includes(
+          scenario.faults?.at(-1)?.operation ?? '',
+        );
+        const service = isAtInventory ? stack.inventory : stack.payment;
         assert.equal((await service.calls(order.orderId)).length > 0, hadWorkLeft);
       });
     }
@@ -99,9 +122,7 @@ for (const release of RELEASES) {
       it(`ends an order that was ${scenario.name}`, () => shop.assertEnds(stack, scenario));
     }
 
-    if (release.format >= 4) {
-      it('ends the orders of a backlog', () => assertBacklogEnds(stack, backlog));
-    }
+    it('ends the orders of a backlog', () => assertBacklogEnds(stack, backlog));
 
     it('accepts the token of a stored client, and replays its key', async () => {
       const replay = await stack.post(ORDER, clientRequest);
@@ -119,19 +140,27 @@ for (const release of RELEASES) {
         (sum, { units }) => sum + units,
         0,
       );
-      const queued = backlog.length > 0 ? BACKLOG_UNITS : 0;
+      const staged = BACKLOG_UNITS + (firstRuns ? FIRST_RUNS_UNITS : 0);
 
       const { reserved } = await stack.inventory.json('/stock/DEFAULT');
 
-      assert.equal(reserved, confirmed.length + refunded.length + others + followed + queued);
+      assert.equal(reserved, confirmed.length + refunded.length + others + followed + staged);
     });
 
-    it('has switched to the newest level, and starts new orders on workflow version 2', async () => {
+    it('starts new orders on workflow version 2', async () => {
       const response = await stack.post(ORDER);
 
-      assert.equal(await levelOf(stack.ordersPool), NEWEST_LEVEL);
       assert.deepEqual([response.status, await inputVersionOf(stack, response)], [201, 2]);
       assert.equal((await stack.post(SOLD_OUT)).status, 422);
+    });
+
+    it('leaves no run of an order or a refund open, and has reported no bug', async () => {
+      const types = `'placeOrder', 'repairOrder', 'refundOrder', 'repairRefund'`;
+      const open = `WorkflowType in (${types}) and ExecutionStatus = 'Running'`;
+
+      await until(async () => (await stack.temporal.workflow.count(open)).count === 0);
+
+      assert.doesNotMatch(stack.output(), /A workflow task fails|An activity has a bug/);
     });
 
     it('can replay every history, whichever build wrote it', async () => {
@@ -141,12 +170,16 @@ for (const release of RELEASES) {
 }
 
 /** Kills the worker, places orders through another API, and upgrades before the launcher restarts the worker. */
-async function upgradeWithBacklog(stack: RunningStack, root: string): Promise<readonly Placed[]> {
+async function upgradeWithBacklog(
+  stack: RunningStack,
+  root: string,
+  firstRuns: FirstRuns | undefined,
+): Promise<readonly Placed[]> {
   const { backlog, upgrading } = await withApi(stack, root, {}, (url) =>
-    stack.whileDown('worker', async () => ({
-      backlog: await stageBacklog(apiClient(url)),
-      upgrading: stack.upgrade(),
-    })),
+    stack.whileDown('worker', async () => {
+      if (firstRuns) await resolveInTemporal(stack, firstRuns);
+      return { backlog: await stageBacklog(apiClient(url)), upgrading: stack.upgrade() };
+    }),
   );
   await upgrading;
   return backlog;

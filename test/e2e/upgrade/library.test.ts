@@ -18,7 +18,7 @@ import type { StagedTrip, TripScenario, TripsApi } from './staged-trips.js';
 const STORES = {
   'library-tables': 'in the library’s tables',
   'own-table': 'in its own table',
-  'own-support-tables': 'in its own table and support tables, without ever calling migrate',
+  'own-support-tables': 'in its own table and support tables',
 };
 
 for (const release of RELEASES.filter(({ format }) => format >= 2)) {

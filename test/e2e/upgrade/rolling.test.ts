@@ -1,248 +1,113 @@
 import assert from 'node:assert/strict';
-import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
-import { command } from '../../cli/command.js';
 import { load } from '../../faults/load.js';
-import { assertBoughtOnce, ORDER, SOLD_OUT, WAIT } from '../../faults/orders.js';
+import { assertBoughtOnce, ORDER, SOLD_OUT } from '../../faults/orders.js';
+import type { Program } from '../../faults/program.js';
 import { startRig } from '../../faults/rig.js';
 import type { Rig } from '../../faults/rig.js';
 import { ended } from '../../support/money.js';
-import { place } from '../../support/placed.js';
+import { place, resend } from '../../support/placed.js';
 import { unreplayable } from '../../support/replay.js';
-import { apiClient, probe } from '../../support/wire.js';
-import { assertOneOrderPerKey, assertOperatorActions } from './mixed-builds.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { lacksChanges, scenariosOf, settingsOf } from './scenarios.js';
-import { assertAuditFinds, stageDashboardRefund } from './staged-audit.js';
-import type { DashboardRefund } from './staged-audit.js';
-import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
-import type { StagedMoney } from './staged-money.js';
-import { assertEndsCorrectly, inputVersionOf, stageOrders } from './staged-orders.js';
-import type { StagedOrders } from './staged-orders.js';
-import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
-import type { StagedRefunds } from './staged-refunds.js';
-import { startShop, stepScenariosOf } from './staged-steps.js';
-import type { Shop } from './staged-steps.js';
-import { stageWebhooks } from './staged-webhooks.js';
-import type { StagedWebhooks } from './staged-webhooks.js';
-import type { System } from './system.js';
+import { until } from '../../support/until.js';
+import { apiClient, bytesOf, retried } from '../../support/wire.js';
+import { BUILD_TIMEOUT_MS, LAST_RELEASE, releasedBuild } from './released-build.js';
+import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND, settingsOf } from './scenarios.js';
+import { compensationOf } from './staged-orders.js';
+import { confirmedOrder, requestRefund } from './staged-refunds.js';
+import { assertSettles, untilStuck } from './stuck-calls.js';
+import { hasReached, ledgersOf } from './system.js';
 
-const MANUAL = { PAYMENT_CAPTURE: 'manual' };
+// One deploy, as the chart and Compose make it. Each test is a phase, and builds on the one before.
+describe('a rolling deploy from the last release', function () {
+  this.timeout(300_000);
+  let old: Rig;
+  /** The same servers, seen through an API of the current build. */
+  let current: Rig;
+  let workers: Record<'old' | 'new', Program>;
 
-// One upgrade, in the order of docs/upgrade.md. Each test is a phase and builds on the one before.
-for (const release of RELEASES) {
-  describe(`a rolling upgrade from ${release.commit}`, function () {
-    this.timeout(300_000);
-    const hasLevel2 = release.format >= 2;
-    const needsSwitch = release.format < NEWEST_LEVEL;
-    /** The name of the connection that even an idle API keeps. */
-    const oldApi =
-      release.format < 3 ? '"order-saga outcomes"' : `"order-saga api level ${release.format}"`;
-    let old: Rig;
-    /** The same servers, seen through the processes of the current build. */
-    let upgraded: Rig & System;
-    let orders: StagedOrders;
-    let refunds: StagedRefunds;
-    let money: StagedMoney;
-    let webhooks: StagedWebhooks | undefined;
-    let shop: Shop;
-    const dashboardRefunds: DashboardRefund[] = [];
-    let newServices: { PAYMENT_URL: string; INVENTORY_URL: string };
+  const services = () => ({ PAYMENT_URL: old.environment('worker')['PAYMENT_URL']! });
 
-    const cli = (...args: string[]) =>
-      command(
-        { ...old.environment('worker'), ...newServices, ORDER_SAGA_URL: upgraded.apiUrl },
-        args,
-      );
-
-    before(async function () {
-      this.timeout(BUILD_TIMEOUT_MS);
-      const root = await releasedBuild(release);
-      shop = await startShop(release);
-      old = await startRig({ env: { ...settingsOf(release), ...shop.env }, root });
-      // For pending payments the API and the payment service call each other, which the rig does not set up.
-      const oldServices = { PAYMENT_URL: old.environment('worker')['PAYMENT_URL']! };
-      await Promise.all([old.roles.api.stop(), old.roles.payment.stop()]);
-      await old.roles.payment.start({ ORDER_SAGA_URL: old.apiUrl });
-      await old.roles.api.start(oldServices);
-      const holdApi = await old.another('api', { root, env: { ...oldServices, ...MANUAL } });
-      await holdApi.start();
-      orders = await stageOrders(old, release, holdApi.url);
-      await holdApi.stop();
-      refunds = await stageRefunds(old, release);
-      money = await stageMoney(old, release);
-      await shop.stage(old);
-      await refundInDashboard(old);
-    });
-    after(async () => {
-      webhooks?.close();
-      await old.stop();
-      await shop.close();
-    });
-
-    it('migrates under the old processes', () =>
-      underLoad(old, async () => {
-        await old.migrate();
-        await assertWorks(old);
-        await refundInDashboard(old);
-      }));
-
-    it('runs old and new APIs over an old worker', () =>
-      underLoad(old, async () => {
-        const api = await old.another('api');
-        const apiUrl = api.url;
-        newServices = {
-          PAYMENT_URL: await start('payment', { ORDER_SAGA_URL: apiUrl }),
-          INVENTORY_URL: await start('inventory'),
-        };
-        await api.start(newServices);
-        upgraded = {
-          ...old,
-          apiUrl,
-          ...apiClient(apiUrl),
-          payment: probe(newServices.PAYMENT_URL),
-          inventory: probe(newServices.INVENTORY_URL),
-        };
-        await assertWorks(old, upgraded);
-        if (needsSwitch) await assertRejected(new RegExp(`${oldApi}.*"order-saga worker`));
-        if (hasLevel2) webhooks = await stageWebhooks(old);
-      }));
-
-    it('runs old and new workers, with old and new services on the same ledgers', () =>
-      underLoad(upgraded, async () => {
-        await start('worker', newServices);
-        await assertWorks(old, upgraded);
-      }));
-
-    it('runs old and new APIs over a new worker', () =>
-      underLoad(old, async () => {
-        await old.roles.worker.stop();
-        await webhooks?.assertDelivered(upgraded);
-        await assertWorks(old, upgraded);
-        if (needsSwitch) await assertRejected(new RegExp(`^(?!.*"order-saga worker).*${oldApi}`));
-      }));
-
-    if (release.format === 2) {
-      it('switches with --force under an old API, and only then uses the new texts', () =>
-        underLoad(old, async () => {
-          const api = await start('api', { ...newServices, ...MANUAL });
-          const soldOutHold = async () =>
-            String((await upgraded.post(SOLD_OUT, { api, headers: WAIT })).json['detail']);
-          assert.match(await soldOutHold(), /could not be reserved.*was refunded/);
-
-          await assertSwitches('--force');
-
-          assert.match(await soldOutHold(), /could not be reserved(?!.*was refunded)/);
-          await assertWorks(ignoringTerms(old), upgraded);
-        }));
-    }
-
-    it('runs without the old processes', () =>
-      underLoad(upgraded, async () => {
-        for (const name of ['api', 'payment', 'inventory'] as const) await old.roles[name].stop();
-        await assertWorks(upgraded);
-      }));
-
-    if (!lacksChanges(release)) {
-      it('audits what the old release stored before and after the migration, and what the new one stores', async () => {
-        await refundInDashboard(upgraded);
-
-        assert.equal(dashboardRefunds.length, 3);
-        await assertAuditFinds(dashboardRefunds, cli);
-      });
-    }
-
-    if (release.format >= 3 && needsSwitch) {
-      it('switches without a changed setting', () =>
-        underLoad(upgraded, async () => {
-          await assertSwitches();
-          await assertWorks(upgraded);
-        }));
-    }
-
-    if (!hasLevel2) {
-      it('starts version 1 until the switch, and version 2 after it', () =>
-        underLoad(upgraded, async () => {
-          const nextVersion = async () => inputVersionOf(upgraded, await upgraded.post(ORDER));
-          const large = { ...ORDER, amount: 999_999_999_999, currency: 'IDR' };
-          assert.equal(await nextVersion(), 1);
-          assert.match((await upgraded.post(large)).text, /body\/amount .*order-saga upgrade/);
-
-          await assertSwitches();
-
-          assert.equal(await nextVersion(), 2);
-          const { orderId } = await place(upgraded, large);
-          assert.equal(await ended(upgraded, orderId), 'confirmed');
-          assert.equal((await upgraded.get(`/orders/${orderId}`)).json['amount'], large.amount);
-          await assertOneOrderPerKey([upgraded]);
-          await assertOperatorActions([upgraded]);
-        }));
-    }
-
-    for (const scenario of scenariosOf(release)) {
-      it(`ends and replays an order that was ${scenario.name}`, () =>
-        assertEndsCorrectly(upgraded, scenario, orders.get(scenario)!));
-    }
-
-    for (const scenario of moneyScenariosOf(release)) {
-      it(`follows ${scenario.name}`, () => assertFollows(upgraded, scenario, money.get(scenario)!));
-    }
-
-    for (const scenario of refundScenariosOf(release)) {
-      it(`ends and replays a refund that was ${scenario.name}`, () =>
-        assertRefundSucceeds(upgraded, scenario, refunds.get(scenario)!));
-    }
-
-    for (const scenario of stepScenariosOf(release)) {
-      it(`ends an order that was ${scenario.name}`, () => shop.assertEnds(upgraded, scenario));
-    }
-
-    it('leaves histories that the current build can replay', async () => {
-      assert.deepEqual(await unreplayable(upgraded.temporal), []);
-    });
-
-    /** Starts a process of the current build. @returns its address. */
-    async function start(role: Parameters<Rig['another']>[0], env = {}): Promise<string> {
-      const program = await old.another(role, { env });
-      await program.start();
-      return program.url;
-    }
-
-    async function refundInDashboard(system: System): Promise<void> {
-      if (!lacksChanges(release)) dashboardRefunds.push(await stageDashboardRefund(system));
-    }
-
-    async function assertWorks(...apis: readonly Rig[]): Promise<void> {
-      await assertOneOrderPerKey(apis);
-      if (hasLevel2) await assertOperatorActions(apis);
-    }
-
-    async function assertRejected(message: RegExp): Promise<void> {
-      const { exitCode, err } = await cli('upgrade');
-      assert.deepEqual([exitCode, await levelOf(old.ordersPool)], [3, release.format]);
-      assert.match(err, message);
-    }
-
-    async function assertSwitches(...flags: string[]): Promise<void> {
-      assert.match((await cli('doctor')).out, /warn +workflow version.*\n.*order-saga upgrade/);
-      const { out, err } = await cli('upgrade', ...flags);
-      assert.match(out + err, new RegExp(`now at level ${NEWEST_LEVEL}`));
-      assert.match((await cli('upgrade')).out, /already/);
-      assert.match((await cli('doctor')).out, /ok +workflow version/);
-      upgraded = { ...upgraded, showsPaymentUnread: lacksChanges(release) };
-    }
+  before(async function () {
+    this.timeout(BUILD_TIMEOUT_MS);
+    const root = await releasedBuild(LAST_RELEASE);
+    old = await startRig({ env: settingsOf(LAST_RELEASE), root });
+    // For a resolve, the API reads the payment, which the rig does not set up.
+    await old.roles.api.stop();
+    await old.roles.api.start(services());
   });
-}
+  after(() => old.stop());
 
-/** An API of 0.1.0 shows a stored resolve whole. From format 4, that includes its internal `terms`. */
-function ignoringTerms(rig: Rig): Rig {
-  const withoutTerms = (name: string, value: unknown) => (name === 'terms' ? undefined : value);
-  return {
-    ...rig,
-    get: async (...args) => {
-      const response = await rig.get(...args);
-      return { ...response, json: JSON.parse(response.text, withoutTerms) as typeof response.json };
-    },
-  };
+  it('migrates under the old processes', () => underLoad(old, () => old.migrate()));
+
+  it('lets an API and a worker of each release serve the same orders', () =>
+    underLoad(old, async () => {
+      const [api, worker] = [await old.another('api'), await old.another('worker')];
+      await Promise.all([api.start(services()), worker.start()]);
+      current = { ...old, apiUrl: api.url, ...apiClient(api.url) };
+      workers = { old: old.roles.worker, new: worker };
+
+      for (const starter of [old, current]) {
+        await assertOneOrder(starter, ORDER, 201, ['charge', 'reserve']);
+        await assertOneOrder(starter, SOLD_OUT, 422, ['charge', 'refund']);
+      }
+    }));
+
+  for (const [first, second] of [
+    ['old', 'new'],
+    ['new', 'old'],
+  ] as const) {
+    it(`lets the ${second} worker finish what the ${first} processes have begun`, async () => {
+      const api = first === 'old' ? old : current;
+      await workers[second].stop();
+      const { midStep, stuck, refunded, refundCall } = await leaveOpen(api);
+      await workers[first].stop();
+      await Promise.all([old.payment.faults([]), old.inventory.faults([])]);
+
+      await workers[second].start();
+
+      await assertSettles(api, compensationOf(stuck), 'resolve');
+      await assertSettles(api, refundCall, 'retry');
+      assert.deepEqual(
+        [await ended(api, midStep), await ended(api, stuck)],
+        ['confirmed', 'cancelled'],
+      );
+      assert.deepEqual(
+        await Promise.all([midStep, stuck, refunded].map((id) => ledgersOf(api, id))),
+        [['charge', 'reserve'], ['charge'], ['charge', 'refund', 'reserve']],
+      );
+    });
+  }
+
+  it('leaves histories that the current build can replay', async () => {
+    assert.deepEqual(await unreplayable(old.temporal), []);
+  });
+
+  /** Starts an order, and repeats its key at both APIs at once. */
+  async function assertOneOrder(starter: Rig, body: object, status: number, ledgers: string[]) {
+    const order = await place(starter, body);
+    const responses = await Promise.all(
+      [old, current].map((api) => retried(() => resend(api, order, 'wait=60'))),
+    );
+
+    assert.deepEqual(bytesOf(responses[0]!), bytesOf(responses[1]!));
+    assert.deepEqual(
+      [responses[0]!.status, await ledgersOf(old, order.orderId)],
+      [status, ledgers],
+    );
+  }
+});
+
+/** Leaves an order in the middle of a step, a stuck compensation and a stuck refund. */
+async function leaveOpen(api: Rig) {
+  const refunded = await confirmedOrder(api);
+  await api.payment.faults([REJECTED_REFUND]);
+  const accepted = await requestRefund(api, refunded, { amount: 300 }, 'respond-async');
+  const refundCall = { path: accepted.headers.get('location')!, step: 'refund' } as const;
+  const stuck = (await place(api, SOLD_OUT)).orderId;
+  await Promise.all([untilStuck(api, refundCall), untilStuck(api, compensationOf(stuck))]);
+  await api.inventory.faults([LOST_RESERVATION_RESPONSE]);
+  const midStep = (await place(api, ORDER)).orderId;
+  await until(() => hasReached(api, midStep, LOST_RESERVATION_RESPONSE));
+  return { midStep, stuck, refunded, refundCall };
 }
 
 /** Runs a phase while clients keep ordering, and checks that each of their orders took effect once. */

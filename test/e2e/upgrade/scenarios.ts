@@ -62,10 +62,10 @@ const CANCELLED = {
   ledgers: ['charge', 'refund', 'reserve', 'release'],
 };
 
-const LOST_RESERVATION_RESPONSE = { operation: 'reserve', fault: 'drop-after' } as const;
+export const LOST_RESERVATION_RESPONSE = { operation: 'reserve', fault: 'drop-after' } as const;
 export const REJECTED_REFUND = { operation: 'refund', fault: 'error-before', status: 400 } as const;
 
-export const PENDING = { paymentMethod: 'pm_requires_action' };
+const PENDING = { paymentMethod: 'pm_requires_action' };
 
 const CAPTURED = { ...CONFIRMED, ledgers: ['authorize', 'charge', 'reserve'] };
 const VOIDED = { ...REFUNDED, ledgers: ['authorize', 'void'] };
@@ -137,13 +137,28 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: 'in needs_attention after two retries, and is then resolved',
-    format: 2,
     body: SOLD_OUT,
     faults: [REJECTED_REFUND],
     status: 'needs_attention',
     earlierRetries: 2,
     operatorAction: 'resolve',
     end: { httpStatus: 422, reason: 'resolved-by-operator', ledgers: ['charge'] },
+  },
+  {
+    name: 'in needs_attention after a retry, and is then retried',
+    body: SOLD_OUT,
+    faults: [REJECTED_REFUND],
+    status: 'needs_attention',
+    earlierRetries: 1,
+    operatorAction: 'retry',
+    end: REFUNDED,
+  },
+  {
+    name: 'mid-reservation, with the stock taken',
+    body: ORDER,
+    faults: [LOST_RESERVATION_RESPONSE],
+    status: 'processing',
+    end: CONFIRMED,
   },
   {
     name: 'mid-charge, with a description',

@@ -1,4 +1,4 @@
-/** Orders that wait in Temporal's task queue. From format 4, they have a priority and a fairness key. */
+/** Orders that wait in Temporal's task queue. */
 import assert from 'node:assert/strict';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
 import { ended } from '../../support/money.js';

@@ -6,6 +6,7 @@ import { settlePayment } from '../../support/approval.js';
 import { ended } from '../../support/money.js';
 import { resend, place } from '../../support/placed.js';
 import type { Placed } from '../../support/placed.js';
+import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { bytesOf } from '../../support/wire.js';
 import type { WireResponse } from '../../support/wire.js';
@@ -77,6 +78,15 @@ export async function stageOrders(
 export const untilPending = (system: Pick<System, 'get'>, orderId: string): Promise<void> =>
   until(async () => (await system.get(`/orders/${orderId}`)).json['nextAction'] !== null);
 
+/** Waits until the reconciler has been through an open order. A round has ended once the next one begins. */
+export async function untilChecked({ ordersPool }: RunningStack, orderId: string): Promise<void> {
+  const unchecked = 'select from orders where order_id = $1 and checked_at is null';
+  for (let round = 1; round <= 2; round += 1) {
+    await ordersPool.query('update orders set checked_at = null where order_id = $1', [orderId]);
+    await until(async () => (await ordersPool.query(unchecked, [orderId])).rowCount === 0);
+  }
+}
+
 /** Does what the customer of a pending payment does. The next read of the order wakes its workflow. */
 export async function actAsCustomer(
   system: Pick<System, 'get' | 'send'>,
@@ -92,7 +102,7 @@ export async function actAsCustomer(
 /** Checks the outcome, the ledgers, the workflow and the replay of a staged order. */
 export async function assertEndsCorrectly(
   system: System,
-  { body, operatorAction, customerAction, interruption, isHold, end }: Scenario,
+  { body, status, operatorAction, customerAction, interruption, isHold, end }: Scenario,
   order: StagedOrder,
 ): Promise<void> {
   const { orderId, sagaId, key } = order;
@@ -105,10 +115,12 @@ export async function assertEndsCorrectly(
 
   // Before the key is sent again: a repeated request would restart an order that the upgrade had lost.
   await ended(system, orderId);
+  // A run of version 1 that has decided to compensate makes way for a repair.
+  const isRepaired =
+    interruption === 'terminate' ||
+    (order.format === 1 && ['compensating', 'needs_attention'].includes(status));
   // Throws if the workflow did not complete, and only a repair saved the order.
-  await system.temporal.workflow.result(
-    interruption === 'terminate' ? `repair-${orderId}` : sagaId,
-  );
+  await system.temporal.workflow.result(isRepaired ? `repair-${orderId}` : sagaId);
 
   const first = order.response ?? (await system.post(body, { key }));
   const replay = await system.post(body, { key });

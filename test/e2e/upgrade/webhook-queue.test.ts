@@ -16,7 +16,6 @@ import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
 interface Stores {
   readonly createQueue: typeof createQueue;
   readonly createEndpoints: typeof createEndpoints;
-  readonly createDeliveries: typeof createDeliveries;
 }
 
 const TENANT = 'acme';
@@ -33,7 +32,7 @@ for (const release of RELEASES.filter(({ format }) => format === 2)) {
         import(pathToFileURL(join(root, `dist/webhooks/${name}.js`)).href) as Promise<object>;
       released = Object.assign(
         {},
-        ...(await Promise.all(['queue', 'endpoints', 'deliveries'].map(load))),
+        ...(await Promise.all(['queue', 'endpoints'].map(load))),
       ) as Stores;
       database = await createDatabase('orders');
       await database.pool.query('drop schema public cascade; create schema public');
@@ -45,7 +44,7 @@ for (const release of RELEASES.filter(({ format }) => format === 2)) {
     });
     after(() => database.drop());
 
-    it('is migrated whole, and is then shared with the current build', async () => {
+    it('is migrated whole', async () => {
       const { pool } = database;
       const [old, current] = [released.createQueue(queryOf(pool)), createQueue(queryOf(pool))];
       const { id } = (await released
@@ -65,24 +64,21 @@ for (const release of RELEASES.filter(({ format }) => format === 2)) {
 
       const first = await takeOne(current);
       assert.equal(first.orderId, queued);
-      await old.record(first, { statusCode: 500, error: 'Failed.' }, 60_000);
+      await current.record(first, { statusCode: 500, error: 'Failed.' }, 60_000);
       assert.deepEqual(await failingEndpoints(queryOf(pool)), [
         { id, tenant: TENANT, state: 'failing' },
       ]);
 
-      await released.createDeliveries(pool).resend(TENANT, id, failed.deliveryId);
-      await old.record(await takeOne(current), { statusCode: 410, error: 'Gone.' }, undefined);
+      await createDeliveries(pool).resend(TENANT, id, failed.deliveryId);
+      await current.record(await takeOne(current), { statusCode: 410, error: 'Gone.' }, undefined);
       const missed = await insertOrder(pool, TENANT);
-      assert.deepEqual(await old.take(), []);
-      await old.endOrphans();
-      assert.equal(
-        (await released.createDeliveries(pool).ofOrder(TENANT, missed))[0]?.status,
-        'failed',
-      );
+      assert.deepEqual(await current.take(), []);
+      await current.endOrphans();
+      assert.equal((await createDeliveries(pool).ofOrder(TENANT, missed))[0]?.status, 'failed');
 
       await pool.query(`update webhook_endpoints set status = 'enabled'`);
       assert.equal(await createDeliveries(pool).recover(TENANT, id, new Date(0)), 3);
-      assert.equal((await old.take()).length, 3);
+      assert.equal((await current.take()).length, 3);
     });
   });
 }

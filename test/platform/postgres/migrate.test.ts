@@ -4,7 +4,6 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.js';
-import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 
@@ -91,15 +90,6 @@ describe('a migration', () => {
         insert into schema_versions values (1)`);
     });
     afterEach(() => database.drop());
-
-    it('stays at level 1, while a new database starts at the newest level', async () => {
-      await migrate('orders', database.url);
-      assert.equal(await levelOf(database.pool), 1);
-
-      await database.pool.query('drop schema public cascade; create schema public');
-      await migrate('orders', database.url);
-      assert.equal(await levelOf(database.pool), NEWEST_LEVEL);
-    });
 
     it('does not deadlock with the reconciler', async () => {
       await onCommand(database, 'CREATE INDEX', 'pg_sleep(0.2)');

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { DATABASES, migrate, schemaVersions } from '../../../src/platform/postgres/migrate.js';
 import { checkDatabase } from '../../../src/platform/postgres/startup.js';
-import { levelOf, NEWEST_LEVEL } from '../../../src/platform/postgres/upgrade-level.js';
 import { searchPathParameter } from '../../../src/platform/postgres/url.js';
 import { migrate as migrateLibrary, toSagaRow } from '../../../src/saga/postgres/index.js';
 import { defaultTable } from '../../../src/saga/postgres/table.js';
@@ -70,7 +69,6 @@ describe('a shop’s own database', () => {
 
       assert.deepEqual([has, applied.flat().length, (await versions()).has], [0, newest, newest]);
     }
-    assert.equal(await withPool(urlIn('orders'), levelOf), NEWEST_LEVEL);
     assert.deepEqual(await tablesIn('public'), []);
   });
 

@@ -18,7 +18,7 @@ import type { Recording } from './recordings.js';
 /**
  * `npm run histories` runs each way that a workflow can end, and stores the histories that are new. Run it once per
  * release. Never record a history again: orders of that release may still be open when the next one is
- * deployed. A change that is deployed between releases gets its own folder: `npm run histories -- after-0.1.0`.
+ * deployed. A change that is deployed between releases gets its own folder: `npm run histories -- after-0.3.0`.
  */
 const release = process.argv[2] ?? packageJson.version;
 const saveOrder = await createHistoryFolder(new URL('./', import.meta.url), release);

@@ -37,11 +37,11 @@ const SCHEMA = `
   create table if not exists trip_comparisons (queue text primary key, compared_until timestamptz not null);
   create table if not exists trip_leases (name text primary key, expires_at timestamptz not null)`;
 
-/** @param kind `library-tables`, `own-table`, or `own-support-tables`, which never calls `migrate`. */
+/** @param kind `library-tables`, `own-table`, or `own-support-tables`. */
 export async function openStore(kind: string, pool: pg.Pool): Promise<SagaStore<Trip>> {
   await pool.query(SCHEMA);
+  await migrate(pool);
   if (kind === 'own-support-tables')
     return sagaStore(pool, tripSaga, { ...TRIPS, support: SUPPORT });
-  await migrate(pool);
   return sagaStore(pool, tripSaga, kind === 'own-table' ? TRIPS : undefined);
 }
