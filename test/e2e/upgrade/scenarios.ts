@@ -65,7 +65,7 @@ const CANCELLED = {
 export const LOST_RESERVATION_RESPONSE = { operation: 'reserve', fault: 'drop-after' } as const;
 export const REJECTED_REFUND = { operation: 'refund', fault: 'error-before', status: 400 } as const;
 
-const PENDING = { paymentMethod: 'pm_requires_action' };
+export const PENDING = { paymentMethod: 'pm_requires_action' };
 
 const CAPTURED = { ...CONFIRMED, ledgers: ['authorize', 'charge', 'reserve'] };
 const VOIDED = { ...REFUNDED, ledgers: ['authorize', 'void'] };
