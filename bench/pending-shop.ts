@@ -28,12 +28,11 @@ const IS_PENDING = `status = 'processing' and steps @? '$[*] ? (exists(@.waiting
 export type Shop = ReturnType<typeof shopOf>;
 
 export function withShop<T>(
-  checkout: string,
   settings: Readonly<Record<string, string>>,
   use: (shop: Shop) => Promise<T>,
 ): Promise<T> {
   return withSystem(
-    (context) => startOurs(context, { ...SETTINGS, ...settings }, checkout),
+    (context) => startOurs(context, { ...SETTINGS, ...settings }),
     { say, signal },
     async (system) => {
       const database = new pg.Client({ connectionString: system.ordersUrl });

@@ -56,8 +56,6 @@ const options = new Command('npm run bench --')
       ['burst', 'quick', 'report', 'rounds', 'seconds', 'warmUp', 'out'],
     ),
   )
-  .addOption(new Option('--baseline <folder>').hideHelp())
-  .on('option:baseline', () => say('--baseline is ignored. bench:pair compares checkouts.'))
   .parse()
   .opts<Options>();
 

@@ -163,7 +163,7 @@ export async function startProduct(
   /** Keyed by PID, because an API and a worker may be one process. */
   const firstSeen = new Map<number, number>();
   const extras = new Map<Role, Extra>();
-  const launcher = spawn(process.execPath, ['dist/embedded/start.js'], { cwd: root, env });
+  const launcher = spawn(process.execPath, ['dist/launcher/start.js'], { cwd: root, env });
   const launcherLog = createWriteStream(join(folder, 'launcher.log'));
   for (const stream of [launcher.stdout, launcher.stderr]) stream.pipe(launcherLog, { end: false });
 

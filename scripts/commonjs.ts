@@ -57,7 +57,7 @@ export function buildCommonJs(dist: string): void {
   cpSync(installed('postgrator/postgrator.d.ts'), join(vendor, 'postgrator.d.ts'));
 }
 
-export function editFiles(
+function editFiles(
   folder: string,
   suffix: string,
   edit: (text: string, path: string) => string,

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ENTRY_POINTS from '../src/saga/entry-points.json' with { type: 'json' };
-import { buildCommonJs, editFiles, vendoredDependencies } from './commonjs.js';
+import { buildCommonJs, vendoredDependencies } from './commonjs.js';
 import { pack, ROOT } from './pack.js';
 import type { AppManifest } from './pack.js';
 
@@ -58,16 +58,8 @@ function manifestOf(app: AppManifest): object {
   };
 }
 
-/** An editor shows `@internal` only in a tooltip. It strikes out a deprecated name, and offers it last. */
-function deprecateInternals(dist: string): void {
-  const tags =
-    '@internal @deprecated For use by Order Saga itself. It is exported only for compatibility.';
-  editFiles(dist, '.d.ts', (text) => text.replaceAll('* @internal', `* ${tags}`));
-}
-
 pack(manifestOf, (staging) => {
   buildCommonJs(join(staging, 'dist'));
-  deprecateInternals(join(staging, 'dist'));
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));
   const tutorial = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');

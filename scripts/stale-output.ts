@@ -7,8 +7,6 @@ const dist = fileURLToPath(new URL('../dist', import.meta.url));
 
 /** Removes the compiler's output for deleted sources, which `npm pack` would ship. Only that output has a `.map` file. */
 export async function removeStaleOutput(): Promise<void> {
-  // After a rollback to 0.2.0, this file would make its compiler take our output for its own.
-  await rm(join(dist, '.tsbuildinfo'), { force: true });
   for (const file of await readdir(dist, { recursive: true })) {
     const name = /^(.*)\.js\.map$/.exec(file)?.[1];
     if (name === undefined || existsSync(join(dist, '../src', `${name}.ts`))) continue;

@@ -119,7 +119,7 @@ async function launch(
   const nodeOptions = settings['SPLIT_ROLES'] === 'on' ? [] : LAUNCHER_NODE;
   const launcher = await startProcess(context, {
     name: 'launcher',
-    args: [...nodeOptions, join(checkout, 'dist/embedded/start.js')],
+    args: [...nodeOptions, join(checkout, 'dist/launcher/start.js')],
     env: {
       ...plainEnvironment(context.folder),
       TEMPORAL_CLI_PATH: (await temporalCli(context.say)).path,

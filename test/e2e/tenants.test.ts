@@ -17,10 +17,10 @@ describe('guarantee: tenants', () => {
   });
   afterEach(() => heal(stack));
 
-  /** Runs `npm run clients` against the stack. @returns its output. */
+  /** Runs `order-saga clients` against the stack. @returns its output. */
   const clients = async (...args: string[]): Promise<string> => {
     const { PATH = '', DATA_DIR = '' } = stack.env;
-    const { stdout } = await execute(process.execPath, ['dist/clients/main.js', ...args], {
+    const { stdout } = await execute(process.execPath, ['dist/cli/main.js', 'clients', ...args], {
       env: { PATH, DATA_DIR },
     });
     return stdout.trim();
@@ -49,7 +49,7 @@ describe('guarantee: tenants', () => {
   it('the clients command explains an error, and exits with 1 or 2', async () => {
     const failed = async (...args: string[]): Promise<[number | null, string]> => {
       const { PATH, DATA_DIR } = stack.env;
-      const command = ['dist/clients/main.js', ...args];
+      const command = ['dist/cli/main.js', 'clients', ...args];
       const ran = await runProcess(process.execPath, command, { env: { PATH, DATA_DIR } });
       assert.equal(ran.stdout, '');
       return [ran.exitCode, ran.stderr];

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
@@ -291,7 +292,11 @@ async function isServing(client: Client): Promise<boolean> {
 }
 
 function launch(env: Record<string, string>, apiUrl: string, cwd = ROOT): Promise<TestProcess> {
-  return untilReady(run('dist/embedded/start.js', env, cwd), apiUrl);
+  // The builds of the oldest data formats have only the second path.
+  const script = existsSync(join(cwd, 'dist/launcher/start.js'))
+    ? 'dist/launcher/start.js'
+    : 'dist/embedded/start.js';
+  return untilReady(run(script, env, cwd), apiUrl);
 }
 
 const run = (script: string, env: Record<string, string>, cwd = ROOT): TestProcess =>

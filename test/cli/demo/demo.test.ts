@@ -11,7 +11,7 @@ describe('npm run demo', function () {
   it('runs every scenario on its own stack with the right counts, and never calls the configured Stripe', async () => {
     await built();
     const { path } = await temporalCli();
-    const script = fileURLToPath(new URL('../../../dist/demo/main.js', import.meta.url));
+    const script = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 
     const stripe = await startFakeStripe();
     const payments = {
@@ -21,7 +21,7 @@ describe('npm run demo', function () {
     };
 
     // Rejects unless the exit code is 0.
-    const { stdout, stderr } = await execute(process.execPath, [script], {
+    const { stdout, stderr } = await execute(process.execPath, [script, 'demo'], {
       env: { PATH: process.env['PATH'], TEMPORAL_CLI_PATH: path, ...payments },
     }).finally(() => stripe.close());
 

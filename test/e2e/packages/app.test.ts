@@ -29,7 +29,7 @@ describe('the app, installed from its tarball without install scripts,', functio
     project = await createProject();
     await built();
     beforePacking = builtFiles();
-    for (const file of ['deleted.js', 'deleted.js.map', '.tsbuildinfo'])
+    for (const file of ['deleted.js', 'deleted.js.map'])
       writeFileSync(join(ROOT, 'dist', file), '');
     tarball = await packApp(project.folder);
     await project.install(tarball, '--ignore-scripts');
@@ -81,8 +81,7 @@ describe('the app, installed from its tarball without install scripts,', functio
       [],
     );
     assert.equal(await runIn(folder, 'bin/order-saga.js', '--version'), `${packageJson.version}\n`);
-    for (const copy of ['dependency-lock.json', 'npm-shrinkwrap.json'])
-      assert.ok(!existsSync(join(ROOT, copy)));
+    assert.ok(!existsSync(join(ROOT, 'dependency-lock.json')));
   });
 
   itRunsAsInstalled(() => project);

@@ -41,7 +41,7 @@ export function itRunsAsInstalled(project: () => Project): void {
     assert.equal(await cli('--version'), `${packageJson.version}\n`);
     assert.deepEqual(
       (await filesIn('node_modules/order-saga')).filter((file) =>
-        /^(test|src|bench|hammer|dist\/tools\/build)\b|\.test\.|\.tsbuildinfo/.test(file),
+        /^(test|src|bench|hammer|dist\/tools\/build)\b|\.test\./.test(file),
       ),
       [],
     );
