@@ -1,4 +1,4 @@
-/** `npx tsx bench/audit.ts [ORDERS…]`: the time and peak memory of the built `order-saga audit` on the demo services. */
+/** `npm run bench -- audit [ORDERS…]`: the time and peak memory of the built `order-saga audit` on the demo services. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';

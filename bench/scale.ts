@@ -1,5 +1,5 @@
 /**
- * `npm run bench:scale`: runs one, two and three combined API and worker processes on one Temporal
+ * `npm run bench -- scale`: runs one, two and three combined API and worker processes on one Temporal
  * server and one Postgres. It takes about four minutes. It also prints the busy cores, because the
  * machine limits the speedup.
  */

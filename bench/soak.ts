@@ -1,5 +1,5 @@
 /**
- * `npm run bench:soak`: checks that memory and speed stay stable under a sustained mix of orders,
+ * `npm run bench -- soak`: checks that memory and speed stay stable under a sustained mix of orders,
  * sold-out orders and replays. It runs for 30 minutes, or for `--minutes N`.
  */
 import { Command } from 'commander';
@@ -19,7 +19,7 @@ import { usageOf } from './usage.js';
  */
 const LEAST_MINUTES = 6;
 
-const { minutes } = new Command('npm run bench:soak --')
+const { minutes } = new Command('npm run bench -- soak')
   .description('Checks that memory and speed stay stable under sustained load.')
   .option('--minutes <number>', 'how long', atLeast(LEAST_MINUTES), 30)
   .parse()

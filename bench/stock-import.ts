@@ -1,4 +1,4 @@
-/** `npx tsx bench/stock-import.ts [ROWS]`: the time of `order-saga stock import`, and of the orders that run beside it. */
+/** `npm run bench -- stock-import [ROWS]`: the time of `order-saga stock import`, and of the orders that run beside it. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runProcess } from '../test/support/process.js';

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:timeline`: breaks one order's latency down by the timestamps stored along its way.
+ * `npm run bench -- timeline`: breaks one order's latency down by the timestamps stored along its way.
  * All clocks are on one machine. It takes about 40 seconds.
  */
 import { Agent } from 'node:http';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { stopWithWrappers } from '../test/support/cleanup.js';
 
 /**
- * `npm run hammer:ci`: runs one fixed seed and one derived from the commit, so that every commit
+ * `npm run hammer -- ci`: runs one fixed seed and one derived from the commit, so that every commit
  * gets a new fault plan. The second run uses local steps, the third the Stripe adapter, and the fourth a shop's own steps.
  * The last line is "N passed, N failed".
  */

@@ -21,12 +21,12 @@ interface Options {
 }
 
 /**
- * `npm run mutants`: plants each bug of the list into a copy of the product, lets the hammer or tests judge it, and
+ * `npm run hammer -- mutants`: plants each bug of the list into a copy of the product, lets the hammer or tests judge it, and
  * writes the results to hammer/mutants.md. A bug that survives means that its judge is too weak.
  *
  * Exit codes: 0 all were caught; 1 one survived; 2 one could not be planted, built or judged.
  */
-const values = new Command('npm run mutants --')
+const values = new Command('npm run hammer -- mutants')
   .description('Plants one bug after another into a copy of the product. Each must be caught.')
   .option('--only <text...>', 'those whose name contains one of these', [])
   .addOption(new Option('--judge <kind>', 'those with this judge').choices(['hammer', 'tests']))

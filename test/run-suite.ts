@@ -1,7 +1,3 @@
-/**
- * `node --import=tsx test/run-suite.ts <suite> [mocha options]`: builds the product and runs one suite of `suites.ts`.
- * With options, such as `--grep`, the suite runs in one process.
- */
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -22,31 +18,39 @@ interface Result {
 const JOBS = Number(process.env['TEST_JOBS'] || availableParallelism() + 1);
 if (!Number.isInteger(JOBS) || JOBS < 1) throw new Error('TEST_JOBS must be a positive integer.');
 
-cleanUpAtExit('runner');
-const [suite = '', ...options] = process.argv.slice(2);
-const groups = groupsOf(suite);
-print(`Building, then running ${groups.flat().length} test files …`);
-// Once for all groups.
-await Promise.all([built(), temporalCli()]);
-const env = {
-  ...(suite === 'integration' && { TEST_RELEASES: 'newest' }),
-  ...process.env,
-  TESTS_BUILT: ROOT,
-};
-let finishedFiles = 0;
+/** Builds the product and runs one suite of `suites.ts`. With options, such as `--grep`, the suite runs in one process. */
+export async function runSuite(suite: string, options: readonly string[]): Promise<void> {
+  cleanUpAtExit('runner');
+  const groups = groupsOf(suite);
+  const total = groups.flat().length;
+  const env: NodeJS.ProcessEnv = {
+    ...(suite === 'integration' && { TEST_RELEASES: 'ends' }),
+    ...process.env,
+  };
+  // The containers have their own build and their own Temporal.
+  if (suite !== 'containers') {
+    print(`Building, then running ${total} test files …`);
+    // Once for all groups.
+    await Promise.all([built(), temporalCli()]);
+    env['TESTS_BUILT'] = ROOT;
+  }
 
-if (options.length > 0 || groups.length === 1) {
-  const args = [MOCHA, ...groups.flat(), ...options];
-  const mocha = spawn(process.execPath, args, { env, stdio: 'inherit' });
-  mocha.once('exit', (exitCode) => (process.exitCode = exitCode ?? 1));
-} else {
+  if (options.length > 0 || groups.length === 1) {
+    const args = [MOCHA, ...groups.flat(), ...options];
+    const mocha = spawn(process.execPath, args, { env, stdio: 'inherit' });
+    mocha.once('exit', (exitCode) => (process.exitCode = exitCode ?? 1));
+    return;
+  }
+  let finished = 0;
+  const run = (files: readonly string[]): Promise<Result> =>
+    runGroup(files, env, (line) => print(`[${(finished += 1)}/${total}] ${line}`));
   const results = await pLimit(JOBS).map(
     groups.filter((files) => !runsAlone(files)),
-    runGroup,
+    run,
   );
-  for (const files of groups.filter(runsAlone)) results.push(await runGroup(files));
+  for (const files of groups.filter(runsAlone)) results.push(await run(files));
   const sum = (count: 'passing' | 'failing'): number =>
-    results.reduce((total, result) => total + result[count], 0);
+    results.reduce((all, result) => all + result[count], 0);
   print(`\n  ${sum('passing')} passing (${Math.round(process.uptime())}s)`);
   if (sum('failing') > 0) {
     print(`  ${sum('failing')} failing\n${results.map(({ failures }) => failures).join('')}`);
@@ -55,13 +59,16 @@ if (options.length > 0 || groups.length === 1) {
 }
 
 /** Runs a group, and prints its progress. Its log shows only after a failure. A crash counts as one failure. */
-async function runGroup(files: readonly string[]): Promise<Result> {
+async function runGroup(
+  files: readonly string[],
+  env: NodeJS.ProcessEnv,
+  onFile: (line: string) => void,
+): Promise<Result> {
   const label = `The group of ${files[0] ?? ''}`;
   const args = [MOCHA, '--no-color', '--reporter', './test/support/progress-reporter.ts', ...files];
   const mocha = startProcess(process.execPath, args, { env });
   createInterface(mocha.child.stdout).on('line', (line) => {
-    if (/^[✔✖] test\//.test(line))
-      print(`[${(finishedFiles += 1)}/${groups.flat().length}] ${line}`);
+    if (/^[✔✖] test\//.test(line)) onFile(line);
     else if (line.startsWith('✖ ')) print(line);
   });
   const exitCode = await mocha.exitCode;

@@ -208,21 +208,30 @@ const SUITES = {
   faults: [['faults/']],
   tutorial: [['e2e/tutorial/']],
   deploy: [['deploy/']],
-  // Its script calls mocha itself, because it needs neither a build nor a Temporal CLI outside the containers.
   containers: [['containers/']],
 } satisfies Record<string, readonly (readonly string[])[]>;
+
+/** Suites of one group, whose files match a pattern. Such a file is also in a suite above, or does not end in `.test.ts`. */
+const SELECTIONS = new Map([
+  ['interrupted', /^(?:e2e\/interrupted|cli\/demo|launcher)\/[^/]+\.test\.ts$/],
+  ['schema', /^e2e\/schema\/(?:live-stack|java-client)\.ts$/],
+  ['stripe', /^services\/stripe\/stand-ins\/[^/]+\.check\.ts$/],
+]);
+
+export const SUITE_NAMES = [...Object.keys(SUITES), ...SELECTIONS.keys()];
 
 const SUFFIX = '.test.ts';
 
 /** The files of each group of a suite, from the root of the repository. @throws Error for an unknown suite or a stale entry. */
 export function groupsOf(suite: string): string[][] {
-  const groups = new Map(Object.entries(SUITES)).get(suite);
-  if (groups === undefined) {
-    throw new Error(`"${suite}" is not a suite. Use one of: ${Object.keys(SUITES).join(', ')}.`);
-  }
-  const all = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith(SUFFIX) && !isScratchFile(file))
+  const found = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
+    .filter((file) => !isScratchFile(file))
     .sort();
+  const pattern = SELECTIONS.get(suite);
+  if (pattern) return [found.filter((file) => pattern.test(file)).map((file) => `test/${file}`)];
+  const groups = new Map(Object.entries(SUITES)).get(suite);
+  if (groups === undefined) throw new Error(`"${suite}" is not a suite.`);
+  const all = found.filter((file) => file.endsWith(SUFFIX));
   const filesOf = (entry: string): string[] => {
     const files = all.filter((file) => entryOf(file) === entry);
     if (files.length === 0) throw new Error(`"${entry}" in test/suites.ts matches no test file.`);

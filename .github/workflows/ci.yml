@@ -65,16 +65,16 @@ jobs:
       fail-fast: false
       matrix:
         script:
-          - test:integration
-          - test:extended
-          - test:faults
-          - test:tutorial
-          - test:deploy
-          - test:stripe
-          - test:schema
-          - test:cluster
-          - hammer:ci
-          - mutants
+          - test -- integration
+          - test -- extended
+          - test -- faults
+          - test -- tutorial
+          - test -- deploy
+          - test -- stripe
+          - test -- schema
+          - test -- cluster
+          - hammer -- ci
+          - hammer -- mutants
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     env:
@@ -96,15 +96,15 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: '3.11'
-      - if: matrix.script == 'test:deploy'
+      - if: matrix.script == 'test -- deploy'
         id: tools
         uses: mamba-org/setup-micromamba@v3
         with:
           environment-name: deploy
           create-args: actionlint etcd kubernetes-helm kubernetes-server
-      - if: matrix.script == 'test:deploy'
+      - if: matrix.script == 'test -- deploy'
         run: echo "${{ steps.tools.outputs.environment-path }}/bin" >> "$GITHUB_PATH"
-      - if: matrix.script == 'test:extended'
+      - if: matrix.script == 'test -- extended'
         run: sudo apt-get update && sudo apt-get install --yes pgbouncer
       - run: npm ci
       - name: Run ${{ matrix.script }} as root
@@ -138,4 +138,4 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: npm run test:containers
+      - run: npm test -- containers

@@ -55,7 +55,7 @@ export async function startOursAtDistance(
   return { ...stack, temporalMetricsUrl: metricsUrlIn(await child.output()) };
 }
 
-/** Adds a process to a running stack, like `npm run start:app` or `npm run start:worker`. */
+/** Adds a process to a running stack, like `order-saga start app` or `order-saga start worker`. */
 export async function joinStack(
   context: SystemContext,
   stack: Ours,

@@ -25,7 +25,7 @@ export interface MochaReport {
   })[];
 }
 
-/** Tries a second seed if the first finds nothing, as `npm run hammer:ci` has several. */
+/** Tries a second seed if the first finds nothing, as `npm run hammer -- ci` has several. */
 export async function judgeByHammer(
   { faults, minutes = 0.3 }: HammerMutant,
   folder: string,

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.js';
 
 const HEADING = `# Mutants
 
-\`npm run mutants\` writes this file. [mutants.ts](mutants/mutants.ts) lists the bugs. A result names the test that failed, or
+\`npm run hammer -- mutants\` writes this file. [mutants.ts](mutants/mutants.ts) lists the bugs. A result names the test that failed, or
 the hammer's broken [invariants](checks/violation.ts).`;
 
 export interface Verdict {

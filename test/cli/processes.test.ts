@@ -75,8 +75,8 @@ describe('order-saga, as a process,', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`drains and exits with 0 when "npm run start:payment" gets ${signal}`, async () => {
-      const npm = await launchPayment(ROOT, 'npm', 'run', 'start:payment');
+    it(`drains and exits with 0 when "npm start -- payment" gets ${signal}`, async () => {
+      const npm = await launchPayment(ROOT, 'npm', 'start', '--', 'payment');
 
       process.kill(npm.pid, signal);
 

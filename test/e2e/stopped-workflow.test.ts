@@ -49,7 +49,7 @@ describe('an order that a bug has stopped, with encrypted failures,', () => {
     const settings = {
       SPLIT_ROLES: 'off',
       RECONCILE_INTERVAL_SECONDS: '1',
-      // For the console's link. The server of `test:cluster` has no Web UI.
+      // For the console's link. The server of `npm test -- cluster` has no Web UI.
       TEMPORAL_UI_URL: 'http://temporal.example',
       PAYLOAD_ENCRYPTION_KEYS: `a:${randomBytes(32).toString('base64')}`,
     };

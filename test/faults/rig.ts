@@ -62,7 +62,7 @@ export interface Rig extends ApiClient {
     role: RoleName,
     options?: ProcessOptions,
   ) => Promise<Program & { readonly url: string }>;
-  /** Runs `npm run migrate` of a build, by default the current one. */
+  /** Runs `order-saga migrate` of a build, by default the current one. */
   readonly migrate: (root?: string) => Promise<void>;
   readonly environment: (role: RoleName) => Environment;
   readonly folder: string;

@@ -59,7 +59,7 @@ describe('a built checkout', () => {
 
   it('runs a start script without the development tools, or names the install', async () => {
     await rm(join(cwd, 'node_modules/tsx'));
-    assert.match((await run('npm run start:api -- --help')).stdout, /Usage/);
+    assert.match((await run('npm start -- api --help')).stdout, /Usage/);
 
     await edit();
 

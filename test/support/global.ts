@@ -47,7 +47,7 @@ export async function mochaGlobalTeardown(): Promise<void> {
   await setImmediate();
 }
 
-/** If TESTS_RAN_FILE is set, each test is recorded in that file, for `npm run test:named`. */
+/** If TESTS_RAN_FILE is set, each test is recorded in that file, for `npm test -- named`. */
 export const mochaHooks = {
   afterEach(this: Context): void {
     const report = process.env['TESTS_RAN_FILE'];

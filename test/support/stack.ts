@@ -231,7 +231,7 @@ export async function startStack(
   return stack;
 }
 
-/** `npm run test:cluster` has a Temporal server of its own: each stack gets a namespace on it. */
+/** `npm test -- cluster` has a Temporal server of its own: each stack gets a namespace on it. */
 async function clusterEnvironment(): Promise<Record<string, string>> {
   const address = process.env['CLUSTER_TEMPORAL_ADDRESS'];
   if (address === undefined) return {};

@@ -1,5 +1,5 @@
 /**
- * `npm run test:cluster`: runs the deployment's own steps, and tests the README's guarantees
+ * `npm test -- cluster`: runs the deployment's own steps, and tests the README's guarantees
  * against its Temporal server on Postgres. Needs Go and psql. The first run builds the server,
  * which takes minutes.
  */

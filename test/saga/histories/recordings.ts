@@ -1,4 +1,4 @@
-/** What `npm run histories` records of the library: the kinds of steps that an order does not have. */
+/** What `test/workflows/histories/record.ts` records of the library: the kinds of steps that an order does not have. */
 import { once } from 'node:events';
 import type { WorkflowHandle } from '@temporalio/client';
 import { repairWorkflowId } from '../../../src/saga/common/index.js';

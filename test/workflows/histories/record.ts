@@ -16,9 +16,9 @@ import { COMMAND, RECORDINGS } from './recordings.js';
 import type { Recording } from './recordings.js';
 
 /**
- * `npm run histories` runs each way that a workflow can end, and stores the histories that are new. Run it once per
- * release. Never record a history again: orders of that release may still be open when the next one is
- * deployed. A change that is deployed between releases gets its own folder: `npm run histories -- after-0.3.0`.
+ * `npx tsx test/workflows/histories/record.ts COMMIT` runs each way that a workflow can end, and stores the histories
+ * that are new. Run it once per release. Never record a history again: orders of that release may still be open when the
+ * next one is deployed. A change that is deployed between releases gets its own folder, under any name.
  */
 const release = process.argv[2] ?? packageJson.version;
 const saveOrder = await createHistoryFolder(new URL('./', import.meta.url), release);

@@ -1,0 +1,43 @@
+/** `npm test -- [SUITE] [options]`. README.md, beside this file, describes the suites. */
+import { runInTurn } from './run-in-turn.js';
+import { runSuite } from './run-suite.js';
+import { SUITE_NAMES } from './suites.js';
+
+const args = process.argv.slice(2);
+const [name = '', ...options] = /^[^-]/.test(args[0] ?? '') ? args : ['quick', ...args];
+
+const suites = (...names: string[]): string[] => names.map((one) => `npm test -- ${one}`);
+
+/** The suites that are more than a run of mocha. */
+const PROGRAMS = new Map<string, () => Promise<unknown>>([
+  ['cluster', () => import('./e2e/cluster/run.js')],
+  [
+    'named',
+    async () => (await import('./support/check-named-tests.js')).checkNamedTests(options[0]),
+  ],
+  ['under-fault', () => runInTurn(suites('interrupted', 'faults'))],
+  [
+    'full',
+    () =>
+      runInTurn(
+        [
+          'npm run check',
+          ...suites('quick', 'integration', 'extended', 'faults', 'tutorial', 'deploy'),
+          ...suites('containers', 'stripe', 'schema', 'named'),
+          'npm run hammer -- ci',
+          'npm run hammer -- mutants',
+          ...suites('cluster'),
+        ],
+        { TEST_SEED: process.env['TEST_SEED'] || 'random', TEST_RELEASES: 'all' },
+      ),
+  ],
+]);
+
+const names = [...SUITE_NAMES, ...PROGRAMS.keys()];
+if (!names.includes(name)) {
+  process.stderr.write(
+    `"${name}" is not a suite. Use one of: ${names.join(', ')}. For one file, run: npx mocha FILE\n`,
+  );
+  process.exit(2);
+}
+await (PROGRAMS.get(name)?.() ?? runSuite(name, options));
