@@ -64,6 +64,7 @@ const SUITES = {
     ['e2e/waiting-orders'],
     ['e2e/stopped-workflow'],
     ['e2e/rate-limits'],
+    ['e2e/upgrade/rolling'],
     // These may rebuild `dist`, so they must not overlap each other.
     ['cli/processes', 'cli/streams', 'repo/checkout', 'e2e/packages/app'],
     // These share the stack of `npm start`.
@@ -149,7 +150,7 @@ const SUITES = {
       'platform/postgres/shared-database',
       'platform/postgres/table-rights',
       'platform/postgres/tls',
-      'platform/postgres/upgrade-level',
+      'platform/postgres/older-processes',
       'platform/postgres/url-files',
       'platform/standard-output',
       'platform/temporal/cloud',
@@ -192,10 +193,7 @@ const SUITES = {
       'e2e/interrupted/races',
       'e2e/traces',
       'saga/test-kit-features',
-      'e2e/upgrade/client',
       'e2e/upgrade/library',
-      'e2e/upgrade/rolling',
-      'e2e/upgrade/staff-tokens',
       'e2e/upgrade/webhook-queue',
       'e2e/packages/app-from-git',
       'e2e/packages/other-projects',

@@ -99,14 +99,6 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     ],
   },
   {
-    name: 'a final resolve beside older workers',
-    mistake: 'every worker takes leases',
-    tests: library('is final only once the workflow confirms it'),
-    edits: [
-      { file: DERIVED, find: 'call.isBlocked && isLeased && ', replace: 'call.isBlocked && ' },
-    ],
-  },
-  {
     name: 'a second resolve of one step',
     mistake: 'two operators never resolve the same step',
     tests: library('takes only a repeat of that resolve afterwards'),

@@ -51,18 +51,6 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     edits: [{ file: RULES, find: "status !== 'confirmed'", replace: "status === 'cancelled'" }],
   },
   {
-    name: 'a refund before the upgrade',
-    mistake: 'every worker knows the refund workflow',
-    tests: GUARDS,
-    edits: [
-      {
-        file: RULES,
-        find: 'if (!support.knowsRefunds)',
-        replace: 'if (!support.knowsRefunds && restock)',
-      },
-    ],
-  },
-  {
     name: 'a return without a cap',
     mistake: 'any units may come back while some are out',
     tests: GUARDS,

@@ -44,7 +44,7 @@ describe('ops retry --all', () => {
 
     const list = '?status=needs_attention&userId=u1&limit=100';
     assert.deepEqual(asked, [
-      '?limit=1',
+      '?limit=1&tenant=*',
       list,
       'a 202',
       'refused 404',
@@ -70,7 +70,7 @@ describe('ops retry --all', () => {
     const whole = asked;
     asked = [];
     first = [
-      [403, 'forbidden'],
+      [200, ''],
       [429, 'rate-limited'],
       [200, ''],
       [429, 'rate-limited'],
@@ -98,7 +98,7 @@ describe('ops retry --all', () => {
     if (orderId === 'refused') return [404, { type: '/problems/not-found' }];
     if (orderId === 'gone') return [409, { type: '/problems/undo-not-stuck' }];
     if (orderId !== '') return [202, {}];
-    if (!query.has('status')) return [403, { type: '/problems/forbidden' }];
+    if (!query.has('status')) return [200, { orders: [], nextCursor: null }];
     const page = Number(query.get('cursor') ?? 0);
     const orders = PAGES[page]?.map((id) => ({
       orderId: id,

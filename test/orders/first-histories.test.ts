@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
 import type { ConnectionLike } from '@temporalio/client';
-import { defaultPayloadConverter } from '@temporalio/common';
+import { defaultPayloadConverter, msToTs } from '@temporalio/common';
 import { historyFromJSON } from '@temporalio/common/proto-utils';
 import type { Order } from '../../src/domain/order.js';
 import type { RecordRef } from '../../src/saga/model/index.js';
@@ -12,7 +12,7 @@ import type { TestDatabase } from '../support/postgres.js';
 
 const FOLDER = new URL('../workflows/histories/version-1/', import.meta.url);
 const COMPLETED = 2;
-const NOT_FOUND = { code: 5, details: 'not found', metadata: {} };
+const NOT_FOUND = { code: 5, details: 'not found', metadata: { get: () => [] } };
 
 /** A client whose server has only this completed run. */
 async function serverWith(name: string) {
@@ -35,8 +35,8 @@ async function serverWith(name: string) {
     type: workflowType,
     status: COMPLETED,
     historyLength: { toNumber: () => events.length },
-    startTime: events[0]!.eventTime,
-    closeTime: events.at(-1)!.eventTime,
+    startTime: msToTs(Date.now()),
+    closeTime: msToTs(Date.now()),
     memo: { fields: Object.fromEntries(memo) },
   };
   const workflowService = {

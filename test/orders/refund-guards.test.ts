@@ -80,7 +80,7 @@ describe('the guards of a refund of an order of 1000', () => {
   async function decide(asked: RefundAsked, support = {}) {
     const locked = await current();
     const refund = refundOf('new', asked, locked);
-    const all = { hasRefunds: true, hasReturns: true, knowsRefunds: true, knowsReturns: true };
+    const all = { hasRefunds: true, hasReturns: true };
     return { refund, problem: whyNotRefundable(asked, refund, locked, { ...all, ...support }) };
   }
 
@@ -162,12 +162,11 @@ describe('the guards of a refund of an order of 1000', () => {
     assert.equal(await restock({}, support), 'refunds-not-supported');
   });
 
-  it('admit no return that the inventory service or an older worker cannot handle', async () => {
-    for (const support of [{ hasReturns: false }, { knowsReturns: false }]) {
-      assert.equal(await restock({ items: pens(1) }, support), 'returns-not-supported');
-      assert.deepEqual(await restock({ amount: 1 }, support), { amount: 1, items: undefined });
-    }
-    assert.equal(await restock({ amount: 0 }, { knowsReturns: false }), 'returns-not-supported');
+  it('admit no return that the inventory service cannot handle', async () => {
+    const support = { hasReturns: false };
+
+    assert.equal(await restock({ items: pens(1) }, support), 'returns-not-supported');
+    assert.deepEqual(await restock({ amount: 1 }, support), { amount: 1, items: undefined });
   });
 
   it('admit none unless the order is confirmed', async () => {
@@ -179,9 +178,8 @@ describe('the guards of a refund of an order of 1000', () => {
     }
   });
 
-  it('admit none that the payment service or an older worker cannot handle', async () => {
+  it('admit none that the payment service cannot handle', async () => {
     assert.equal(await ask(100, { hasRefunds: false }), 'refunds-not-supported');
-    assert.equal(await ask(100, { knowsRefunds: false }), 'refunds-not-supported');
   });
 
   it('free the amount of a paid refund that fails later, once', async () => {
