@@ -17,7 +17,7 @@ import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder, orderWaitMs } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
 import { DEFAULT_PLAN } from './plan.js';
-import { PAYMENT_COLUMN, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
+import { PAYMENT_OF_ORDER, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
 import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
@@ -83,7 +83,7 @@ const REFUNDS = `
 
 /** The select list of an `OrderRow`, for the alias `o`. */
 export const orderColumns = (limits: Limits): string =>
-  `${ownColumns(limits)}, ${PAYMENT_COLUMN}, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention`;
+  `${ownColumns(limits)}, ${PAYMENT_OF_ORDER} as payment, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention`;
 
 /** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>

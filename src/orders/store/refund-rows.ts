@@ -48,8 +48,8 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
 export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code, o.duplicate_warning,
   (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items`;
 
-/** The column `payment`, for an order or a refund with the alias `o`. */
-export const PAYMENT_COLUMN = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id) as payment`;
+/** The value of the column `payment`, for an order or a refund with the alias `o`. */
+export const PAYMENT_OF_ORDER = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id)`;
 
 /** The guard's last warning that someone may have made a refund at the provider already. */
 export interface DuplicateWarning {

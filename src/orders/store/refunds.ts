@@ -3,7 +3,7 @@ import type { SettledRefund } from '../../domain/money-facts.js';
 import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
-import { PAYMENT_COLUMN, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
+import { PAYMENT_OF_ORDER, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
 import type { DuplicateWarning, RefundRow } from './refund-rows.js';
 
 /** An operator works through the oldest ones first. */
@@ -14,7 +14,7 @@ export type RefundStore = ReturnType<typeof createRefundStore>;
 /** The refund queries that the saga's store does not provide. */
 export function createRefundStore(pool: pg.Pool) {
   const list = async (db: Queryable, query: pg.QueryConfig): Promise<RefundRow[]> =>
-    (await db.query<Columns>(query)).rows.map(toRefundRow);
+    withSharedPayments((await db.query<Columns>(query)).rows).map(toRefundRow);
   return {
     /** Lists an order's refunds, oldest first. */
     ofOrder: (tenant: string, orderId: string) => list(pool, prepared(OF_ORDER, [tenant, orderId])),
@@ -69,9 +69,22 @@ export function createRefundStore(pool: pg.Pool) {
   };
 }
 
+const OLDEST_FIRST = 'order by o.created_at, o.refund_id';
+
+/** A payment lists all refunds of its order, so a copy in each row would cost the square of their number. */
+const PAYMENT_IN_FIRST_ROW = `
+  case when row_number() over (partition by o.order_id ${OLDEST_FIRST}) = 1 then ${PAYMENT_OF_ORDER} end as payment`;
+
+/** Gives each row the payment that came with the first row of its order. */
+function withSharedPayments(rows: readonly Columns[]): Columns[] {
+  const firstRows = rows.filter((row) => row['payment'] !== null);
+  const payments = new Map(firstRows.map((row) => [row['order_id'], row['payment']]));
+  return rows.map((row) => ({ ...row, payment: payments.get(row['order_id']) }));
+}
+
 const OF_ORDER = `
-  select ${REFUND_COLUMNS}, ${PAYMENT_COLUMN} from order_refunds o where o.tenant = $1 and o.order_id = $2
-  order by o.created_at, o.refund_id`;
+  select ${REFUND_COLUMNS}, ${PAYMENT_IN_FIRST_ROW} from order_refunds o where o.tenant = $1 and o.order_id = $2
+  ${OLDEST_FIRST}`;
 
 const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
 
@@ -79,9 +92,9 @@ const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for n
 const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is true`;
 
 const NEEDING_ATTENTION = `
-  select ${REFUND_COLUMNS}, ${PAYMENT_COLUMN} from order_refunds o
+  select ${REFUND_COLUMNS}, ${PAYMENT_IN_FIRST_ROW} from order_refunds o
   where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
-  order by o.created_at limit $2`;
+  ${OLDEST_FIRST} limit $2`;
 
 const STORE_WARNING = `
   update order_refunds set duplicate_warning = $3::jsonb || jsonb_build_object('at', clock_timestamp())
