@@ -69,9 +69,7 @@ const SUITES = {
     ['cli/processes', 'cli/streams', 'repo/checkout', 'e2e/packages/app'],
     // These share the stack of `npm start`.
     [
-      'e2e/compatibility/releases',
-      'e2e/compatibility/released-cli',
-      'e2e/compatibility/released-client',
+      'e2e/compatibility/release',
       'e2e/',
       'cli/explain',
       'cli/orders',
@@ -137,7 +135,6 @@ const SUITES = {
       'cli/audit/audit',
       'cli/clients/run-command',
       'cli/stock-files',
-      'e2e/compatibility/export-list',
       'e2e/compatibility/rules',
       'launcher/orphans',
       'launcher/postgres-lock',

@@ -1,6 +1,6 @@
 /**
- * Uses what docs/library.md of dd6131c describes. It is compiled with each build and never run.
- * A change to the library that breaks this file breaks users' programs, so do not adapt it.
+ * Uses what the last release's docs/library.md describes. It is compiled with each build and never run.
+ * A change to the library that breaks this file breaks users' programs, so adapt it only when you record a release.
  */
 import { bindSaga, bindWorkflow, pending, purgeOnce, reconcileOnce } from '@order-saga/core';
 import type {

@@ -1,4 +1,4 @@
-/** Lists what an entry point offers, from its source or from its declaration file. */
+/** Lists what an entry point offers, from its declaration file. */
 import ts from 'typescript';
 
 export interface Export {

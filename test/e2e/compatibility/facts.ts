@@ -20,20 +20,13 @@ import { metricsAt } from '../../support/wire.js';
 export const KINDS = ['cli', 'variables', 'metrics', 'entryPoints'] as const;
 export type Facts = Readonly<Record<(typeof KINDS)[number], readonly string[]>>;
 
-/** Tried on every flag and variable: each released limit, keyword and format. Add to these, never remove. */
+/** Tried on every flag and variable: each limit, keyword and format. Remove one only when you record a release. */
 const VALUES = [
   ...['0', '1', '60', '100', '65535', '10000000', '31536000', '1000000000', '2147423647'],
   ...['on', 'off', 'fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'],
   ...['http://host', 'https://host', 'postgres://host', 'postgresql://host'],
   ...['a:token,b:token', '10.0.0.0/8,::1', 'SKU=1000'],
 ];
-
-/** The names under which the releases recorded these exit codes. */
-const RECORDED_EXIT_NAMES: Readonly<Record<string, string>> = {
-  failed: 'notThrough',
-  rejected: 'refused',
-  checkFailed: 'unsound',
-};
 
 const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
@@ -47,22 +40,15 @@ export async function currentFacts(stack: RunningStack): Promise<Facts> {
   };
 }
 
-/** dd6131c recorded the catch-all argument that passed these commands to their own parsers, not what they accepted. */
-const CATCH_ALL_FACT =
-  /^order-saga (clients|conformance|demo|stripe-check) (argument 1 (accepts any text|is optional)|needs at most 0 inputs)$/;
-
 /** The released facts that no longer hold. */
 export function lostFacts(released: readonly string[], current: readonly string[]): string[] {
   const kept = new Set(current);
-  return released.filter((fact) => !kept.has(fact) && !CATCH_ALL_FACT.test(fact));
+  return released.filter((fact) => !kept.has(fact));
 }
 
-export function* cliFacts(): Iterable<string> {
-  const program = inertProgram();
-  yield* commandFacts(program);
-  yield* formerPassThroughFacts(program);
-  for (const [name, code] of Object.entries(EXIT))
-    yield `exit code ${code} is ${RECORDED_EXIT_NAMES[name] ?? name}`;
+function* cliFacts(): Iterable<string> {
+  yield* commandFacts(inertProgram());
+  for (const [name, code] of Object.entries(EXIT)) yield `exit code ${code} is ${name}`;
 }
 
 export function* commandFacts(command: Command, path = command.name()): Iterable<string> {
@@ -87,7 +73,9 @@ export function* commandFacts(command: Command, path = command.name()): Iterable
   const needed = inputs.filter(({ isNeeded }) => isNeeded).length;
   for (let count = needed; count <= inputs.length; count += 1)
     yield `${path} needs at most ${count} inputs`;
-  for (const child of command.commands) yield* commandFacts(child, `${path} ${child.name()}`);
+  const inHelp = command.createHelp().visibleCommands(command);
+  for (const child of command.commands.filter((one) => inHelp.includes(one)))
+    yield* commandFacts(child, `${path} ${child.name()}`);
 }
 
 function* inputFacts(input: Option | Argument, at: string): Iterable<string> {
@@ -98,25 +86,6 @@ function* inputFacts(input: Option | Argument, at: string): Iterable<string> {
     yield* valueFacts(at, input.argChoices ?? VALUES, (value) =>
       input.parseArg?.<unknown>(value, undefined),
     );
-}
-
-/**
- * Up to dd6131c, `clients` and `conformance` parsed their own arguments. So the releases recorded the subcommands,
- * choices and flags in their help.
- */
-function* formerPassThroughFacts(program: Command): Iterable<string> {
-  const names = ['clients', 'conformance'];
-  for (const command of program.commands.filter((one) => names.includes(one.name()))) {
-    const words = [
-      ...command.commands.map((child) => child.name()),
-      ...command.registeredArguments.flatMap(({ argChoices }) => argChoices ?? []),
-      ...command
-        .createHelp()
-        .visibleOptions(command)
-        .flatMap(({ long }) => long ?? []),
-    ];
-    for (const word of words) yield `${command.name()} ${word}`;
-  }
 }
 
 export function* variableFacts(parse: (env: Environment) => unknown): Iterable<string> {

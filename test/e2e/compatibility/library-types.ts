@@ -2,7 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import ts from 'typescript';
+import { ROOT } from '../../support/build.js';
+import { addPackage, libraryProject } from '../upgrade/library-project.js';
+import type { LibraryProject } from '../upgrade/library-project.js';
 import { exportsOf } from './exports.js';
+import type { Export } from './exports.js';
 
 const PACKAGES = ['@order-saga/core', '@order-saga/client', 'order-saga'];
 
@@ -14,15 +18,24 @@ const OPTIONS: ts.CompilerOptions = {
   noEmit: true,
 };
 
+export interface PackageExport extends Export {
+  /** Such as "@order-saga/core/postgres exports the value migrate". */
+  readonly fact: string;
+}
+
 export interface LibraryTypes {
-  /** Facts such as "@order-saga/core/postgres exports the value migrate". */
-  readonly exports: readonly string[];
-  /** The names that an editor strikes out. */
-  readonly deprecated: readonly string[];
+  readonly exports: readonly PackageExport[];
   /** The compile errors in the packages' declaration files, where an unresolved type silently becomes `any`. */
   readonly packageErrors: readonly string[];
   /** The compile errors in the project's own files. */
   readonly errors: readonly string[];
+}
+
+/** A project that has this build's three packages. */
+export async function projectWithPackages(): Promise<LibraryProject> {
+  const project = await libraryProject(ROOT);
+  await addPackage(project.folder, ROOT, 'client');
+  return project;
 }
 
 /** @param folder a project whose own files are all `.ts` files outside `node_modules`. */
@@ -46,16 +59,14 @@ export function libraryTypes(folder: string): LibraryTypes {
     .getSourceFiles()
     .map(({ fileName }) => fileName)
     .filter((file) => PACKAGES.some((name) => file.includes(`/node_modules/${name}/dist/`)));
-  const deprecated = entries
-    .flatMap(({ file }) => exportsOf(program, file))
-    .filter(({ tags }) => tags.includes('deprecated'))
-    .map(({ name }) => name);
   const exports = entries.flatMap(({ specifier, file }) =>
-    exportsOf(program, file).map(({ kind, name }) => `${specifier} exports the ${kind} ${name}`),
+    exportsOf(program, file).map((one) => ({
+      ...one,
+      fact: `${specifier} exports the ${one.kind} ${one.name}`,
+    })),
   );
   return {
     exports,
-    deprecated,
     packageErrors: packed.flatMap(errorsIn),
     errors: own.flatMap(errorsIn),
   };

@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import type { Environment } from '../../../src/platform/config.js';
 import { commandFacts, lostFacts, variableFacts } from './facts.js';
+import { compareBreaks, releasedOpenApi } from './last-release.js';
 import { openApiBreaks } from './openapi-breaks.js';
 
 type Json = Record<string, unknown>;
 
-const RELEASED = JSON.parse(
-  readFileSync(new URL('./releases/de654b5/openapi.json', import.meta.url), 'utf8'),
-) as Json;
+const RELEASED = releasedOpenApi();
 
 const POST = 'paths /orders post';
 const BODY = `${POST} requestBody content application/json schema`;
@@ -36,13 +34,13 @@ describe('the compatibility check of the HTTP API', () => {
     ['a new enum value', `${ORDER} properties status enum 5`, 'pending'],
     ['a higher maximum', `${FIELD} amount maximum`, 1e12],
     ['a dropped limit', `${FIELD} userId maxLength`, undefined],
-    ['a nullable request field', `${FIELD} paymentMethod type`, ['string', 'null']],
+    ['a nullable request field', `${FIELD} userId type`, ['string', 'null']],
     ['fewer required fields', `${BODY} required`, ['amount']],
     ['a wider pattern', `${FIELD} userId pattern`, '^[\\s\\S]*$'],
     [
       'a pattern that covers an enum',
       `${FIELD} currency`,
-      { type: 'string', pattern: '^[A-Za-z]{3}$', default: 'JPY' },
+      { type: ['string', 'null'], pattern: '^[A-Za-z]{3}$', default: 'JPY' },
     ],
   ] as const) {
     it(`passes ${what}`, () => assert.deepEqual(breaksOf(path, value), []));
@@ -54,7 +52,7 @@ describe('the compatibility check of the HTTP API', () => {
     [`${POST} security`, [{ operator: [] }], 'access bearer: was removed'],
     ['paths /healthz get security', [{ bearer: [] }], 'access anonymous: was removed'],
     [`${POST} parameters`, [], 'header Idempotency-Key: was removed'],
-    ['paths /orders get parameters 0 required', true, 'query status: is now required'],
+    ['paths /orders get parameters 0 required', true, 'query q: is now required'],
     [`${POST} responses 402`, undefined, '402: was removed'],
     [`${POST} responses 201 headers Location`, undefined, 'header Location: was removed'],
     [
@@ -127,5 +125,20 @@ describe('the compatibility check of flags and variables', () => {
   it('reports a renamed or narrowed variable', () => {
     assert.ok(lostFacts(variable('WAIT', 60), variable('DELAY', 60)).includes('WAIT is read'));
     assert.deepEqual(lostFacts(variable('WAIT', 60), variable('WAIT', 59)), ['WAIT accepts 60']);
+  });
+});
+
+describe('the list of intended breaks', () => {
+  it('covers a command with its flags, but not a longer name', () => {
+    const breaks = ['run stock', 'run stock --json is optional', 'run stocktake'];
+
+    assert.deepEqual(compareBreaks(breaks, ['run stock']), {
+      unlisted: ['run stocktake'],
+      stale: [],
+    });
+  });
+
+  it('must not have a break that does not occur', () => {
+    assert.deepEqual(compareBreaks([], ['run stock']), { unlisted: [], stale: ['run stock'] });
   });
 });
