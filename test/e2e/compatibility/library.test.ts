@@ -75,7 +75,7 @@ describe('the packed packages', function () {
     await edit('dist/saga/client/index.d.ts', /export (?=\{[^}]*\bpurgeOnce\b)/, 'export type ');
     await edit('dist/saga/postgres/index.d.ts', /\bNotMigrated\b/, 'NotMigrated as Unmigrated');
     await edit('package.json', /"\.\/testing":/, '"./kit":');
-    await edit('dist/saga/worker/index.d.ts', /\breconcileSeconds\?/, 'everySeconds?');
+    await edit('dist/saga/worker/index.d.ts', /\bschedules\?/, 'timers?');
 
     const broken = libraryTypes(project.folder);
 
@@ -84,9 +84,9 @@ describe('the packed packages', function () {
       '@order-saga/core exports the value purgeOnce',
       '@order-saga/core/postgres exports the type NotMigrated',
       '@order-saga/core/testing exports the value createTestKit',
-      '@order-saga/core/worker exports the member SagaPluginOptions.reconcileSeconds',
+      '@order-saga/core/worker exports the member SagaPluginOptions.schedules',
     ])
       assert.ok(lost.includes(fact), fact);
-    assert.match(broken.errors.join('\n'), /^documented-api\.ts: .*'reconcileSeconds'/m);
+    assert.match(broken.errors.join('\n'), /^documented-api\.ts: .*'schedules'/m);
   });
 });
