@@ -25,7 +25,7 @@ const VICTIMS = 5;
 
 const IS_PENDING = `status = 'processing' and steps @? '$[*] ? (exists(@.waitingSince) && !exists(@.endedAt))'`;
 
-export type Shop = ReturnType<typeof shopOf>;
+type Shop = ReturnType<typeof shopOf>;
 
 export function withShop<T>(
   settings: Readonly<Record<string, string>>,

@@ -7,7 +7,6 @@ import { Command } from 'commander';
 import { atLeast } from '../test/support/number-option.js';
 import { wholeNumbers } from './options.js';
 import { withShop } from './pending-shop.js';
-import type { Shop } from './pending-shop.js';
 import { say, signal } from './session.js';
 
 const ABANDONED_SECONDS = 1_800;
