@@ -14,8 +14,8 @@ export interface Host extends Streams, Omit<Context, 'terminal'> {
   readonly removeHandlers: () => void;
 }
 
-/** These accept `--` before their arguments, because pnpm passes on the one in `run clients -- list --json`. */
-const ACCEPT_SEPARATOR = ['clients', 'conformance', 'demo', 'stripe-check'];
+/** These accept `--` before their arguments, because pnpm passes on the one in `run conformance -- payment URL`. */
+const ACCEPT_SEPARATOR = ['conformance', 'demo'];
 
 /** Runs one command line. @returns its exit code. */
 export async function runCommandLine(args: readonly string[], host: Host): Promise<ExitCode> {

@@ -18,7 +18,7 @@ export interface Stack {
   /** The folder of the embedded Postgres cluster, which may be outside the data folder. */
   readonly postgresFolder?: string;
   readonly roles: Readonly<Partial<Record<ProcessName, ProcessEntry>>>;
-  /** The variables that another process, such as `npm run start:worker`, needs to join the stack. */
+  /** The variables that another process, such as `order-saga start worker`, needs to join the stack. */
   readonly env: Readonly<Record<string, string>>;
 }
 

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
 import type { ConnectionLike } from '@temporalio/client';
-import { defaultPayloadConverter, msToTs } from '@temporalio/common';
+import { defaultPayloadConverter } from '@temporalio/common';
 import { historyFromJSON } from '@temporalio/common/proto-utils';
+import { msToTs } from '@temporalio/common/time';
 import type { Order } from '../../src/domain/order.js';
 import type { RecordRef } from '../../src/saga/model/index.js';
 import { loadHistory } from '../support/history-files.js';

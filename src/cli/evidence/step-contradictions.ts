@@ -4,7 +4,7 @@ import type { Evidence } from './evidence.js';
 
 /** A shop's checks and steps have no ledger, so this compares their records with the order's plan and outcome. */
 export function stepContradictions({ order }: Evidence): readonly string[] {
-  return (order.plan ?? []).filter(isShopStep).flatMap((name) => {
+  return order.plan.filter(isShopStep).flatMap((name) => {
     const { state = 'pending', compensationState = 'none' } =
       order.steps?.find((step) => step.name === name) ?? {};
     const isCompensated = ['done', 'resolved'].includes(compensationState);
