@@ -230,7 +230,6 @@ services:
       MAX_AMOUNT: ${MAX_AMOUNT:-}
       WAIT_SECONDS: ${WAIT_SECONDS:-10}
       ORDER_DEFAULTS: ${ORDER_DEFAULTS:-}
-      STRICT_REFUNDS: ${STRICT_REFUNDS:-}
       # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
       STRIPE_WEBHOOK_SECRET: ${STRIPE_WEBHOOK_SECRET:-}

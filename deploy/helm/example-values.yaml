@@ -17,5 +17,4 @@ secrets:
   STRIPE_SECRET_KEY: { name: stripe, key: secret-key }
   STRIPE_WEBHOOK_SECRET: { name: stripe, key: webhook-secret }
 env:
-  STRICT_REFUNDS: 'on'
   STEP_TIMEOUT_MS: '10000'

@@ -32,7 +32,7 @@ export type NextAction = NonNullable<Order['nextAction']>;
 export type PlaceParams = Params<OrderBody>;
 
 export type RefundParams = Params<Omit<RefundBody, 'amount'>> & {
-  /** Minor units, or `'all'` for all that remains. */
+  /** Minor units, or `'all'` for all that remains. With `items`, the API rejects `'all'`. */
   readonly amount: number | 'all';
 };
 

@@ -31,7 +31,7 @@ export function keyed(
   return { method: 'POST', idempotencyKey, waitSeconds };
 }
 
-/** JSON turns NaN into null, which the API takes for "all that remains", as it does a missing amount. */
+/** JSON leaves out an undefined amount, which the API would take for "all that remains". */
 export function refundBody(params: Partial<RefundParams> | undefined): object {
   const { amount, ...rest } = params ?? {};
   if (amount === 'all') return rest;

@@ -185,32 +185,6 @@ describe('requests as real clients send them', () => {
     }
   });
 
-  it('rejects a null or missing refund amount only with STRICT_REFUNDS, and not in a repeat', async () => {
-    const strict = await startApi({
-      config: { strictRefunds: true, waitSeconds: 0 },
-      pool: () => Promise.resolve(openPool(api.database.url)),
-    });
-    try {
-      const url = `/orders/${idOf(await api.post())}/refunds`;
-      const headers = { authorization: 'Bearer token-a', 'idempotency-key': 'all' };
-      const request = { url, key: 'all', body: { amount: null } };
-
-      const nulled = await strict.post(request);
-      const bodiless = await strict.inject({ method: 'POST', url, headers });
-      const lenient = await api.post(request);
-
-      assert.match(String(nulled.json['detail']), /^body\/amount must not be null.*STRICT_REFUNDS/);
-      assert.match(String(bodiless.json['detail']), /^The body must not be empty.*STRICT_REFUNDS/);
-      assert.deepEqual([nulled.status, bodiless.status], [400, 400]);
-      assert.deepEqual([lenient.status, lenient.json['amount']], [201, A_BODY.amount]);
-      assert.equal((await strict.post(request)).body, lenient.body);
-      const other = `/orders/${idOf(await api.post())}/refunds`;
-      assert.equal((await strict.post({ url: other, body: {} })).status, 202);
-    } finally {
-      await strict.stop();
-    }
-  });
-
   it('does not mistake a shop’s numeric IDs for card numbers', async () => {
     const body = { ...A_BODY, userId: 'gid://shopify/Customer/6201722765383' };
 

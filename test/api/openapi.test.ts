@@ -436,9 +436,9 @@ describe('/openapi.json', () => {
         },
         'refund-exceeds-charge': () => sendBody('refundOrder', { amount: A_BODY.amount + 1 }),
         'restock-exceeds-order': () =>
-          sendBody('refundOrder', { restock: true, items: [{ sku: 'OTHER', quantity: 1 }] }),
+          sendBody('refundOrder', { amount: 1, restock: true, items: [{ sku: 'OTHER', quantity: 1 }] }),
         'returns-not-supported': () =>
-          sendBody('refundOrder', { restock: true, items: [{ sku: 'DEFAULT', quantity: 1 }] }),
+          sendBody('refundOrder', { amount: 1, restock: true, items: [{ sku: 'DEFAULT', quantity: 1 }] }),
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
           withSettings({}, async (other) =>

@@ -91,7 +91,7 @@ async function startRefund(
   const known = await refundStore.ofOrder(tenant, orderId);
   const earlier = known.find(({ id }) => id === refundId)?.input;
   // A client that got an error for an accepted refund would send it again under a new key.
-  if (config.strictRefunds && earlier === undefined) requireStatedAmount(request);
+  if (earlier === undefined) requireStatedAmount(request);
   const order = earlier === undefined ? await payments.current(stored) : stored;
   const refund = earlier ?? refundOf(refundId, asked, withoutRefund(order, known, refundId));
   const support = {
@@ -129,16 +129,18 @@ function requireConsistent({ amount, restock, items }: RefundRequest['body']): v
 }
 
 /** JavaScript sends NaN as null, and a bug or a proxy can lose a body. Neither should refund everything. */
-function requireStatedAmount(request: FastifyRequest): void {
-  if (hasBody(request) && !wasNull(request, 'amount')) return;
-  const flaw = hasBody(request) ? 'body/amount must not be null' : 'The body must not be empty';
-  throw invalid(
-    `${flaw}, because STRICT_REFUNDS is on. Send an amount, or {} to refund all that remains.`,
-  );
+function requireStatedAmount(request: RefundRequest): void {
+  const { amount, items } = request.body;
+  if (items !== undefined && amount === undefined)
+    throw invalid('body/amount is required with items. Send the money for these units, or 0 for none.');
+  const advice = 'Send an amount, or {} to refund all that remains.';
+  if (!hasBody(request)) throw invalid(`The body must not be empty. ${advice}`);
+  if (wasNull(request, 'amount')) throw invalid(`body/amount must not be null. ${advice}`);
 }
 
 const hasBody = ({ headers }: FastifyRequest): boolean => headers['content-type'] !== undefined;
 
+/** Lets a request without a body reach the handler, because it may repeat a refund that was accepted. */
 // oxlint-disable-next-line typescript/require-await -- async, like the hooks beside it
 async function noBodyAsEmpty(request: FastifyRequest): Promise<void> {
   if (!hasBody(request)) request.body = {};

@@ -5,13 +5,13 @@ import { itemList } from './items.js';
 
 export const RefundBody = Type.Object(
   {
-    amount: optional(
+    amount: Type.Optional(
       Type.Integer({
         minimum: 0,
         maximum: LARGEST_AMOUNT,
         format: 'int64',
         description:
-          'Minor units. Default: all that has not been refunded. 0 is valid only with `restock`. `STRICT_REFUNDS=on` rejects null.',
+          'Minor units. Default: all that has not been refunded. Required with `items`, and never null. 0 is valid only with `restock`.',
       }),
     ),
     reason: optionalText(
@@ -25,7 +25,7 @@ export const RefundBody = Type.Object(
     ),
     items: itemList({
       description:
-        'The units to restock. Valid only with `restock`. Default: all that are still out.',
+        'The units to restock. Valid only with `restock` and `amount`. Default: all that are still out.',
     }),
     who: Who,
   },

@@ -89,11 +89,6 @@ export const ORDERS = {
     description:
       'Switch: let an order leave out currency, items and paymentMethod. Unset: on, but off with Stripe.',
   }),
-  strictRefunds: setting('STRICT_REFUNDS', offByDefault, {
-    usedBy: ['api'],
-    description:
-      'Switch: reject a refund with "amount": null or without a body, instead of refunding all that remains.',
-  }),
   webhookAllowPrivate: setting('WEBHOOK_ALLOW_PRIVATE', offByDefault, {
     usedBy: API_AND_WORKER,
     description:

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { OrderSaga } from '../../src/client/index.js';
+import { fingerprint } from '../../src/saga/client/start/fingerprint.js';
+import { A_BODY, startApi } from './stack.js';
+import type { ApiResponse, ApiStack } from './stack.js';
+
+const ORDER = { ...A_BODY, items: [{ sku: 'MUG', quantity: 3 }] };
+const ONE_UNIT = { restock: true, items: [{ sku: 'MUG', quantity: 1 }] };
+
+describe('the amount of a refund', () => {
+  let api: ApiStack;
+
+  before(async () => {
+    api = await startApi({ config: { inventoryCapabilities: ['returns'] } });
+    await api.startWorker();
+  });
+  after(() => api.stop());
+
+  const placeOrder = async (): Promise<string> =>
+    String((await api.post({ body: ORDER })).json['orderId']);
+
+  function refund(orderId: string, body: object | undefined): Promise<ApiResponse> {
+    const url = `/orders/${orderId}/refunds`;
+    if (body !== undefined) return api.post({ url, key: 'refund', body });
+    const headers = { authorization: 'Bearer token-a', 'idempotency-key': 'refund' };
+    return api.inject({ method: 'POST', url, headers });
+  }
+
+  for (const [what, body, detail] of [
+    ['null', { amount: null }, /^body\/amount must not be null/],
+    ['null beside restock', { amount: null, restock: true }, /^body\/amount must not be null/],
+    ['missing with the body', undefined, /^The body must not be empty/],
+    ['missing beside items', ONE_UNIT, /^body\/amount is required with items/],
+    ['null beside items', { ...ONE_UNIT, amount: null }, /^body\/amount is required with items/],
+  ] as const) {
+    it(`is rejected if it is ${what}, and the key stays free`, async () => {
+      const orderId = await placeOrder();
+
+      const { status, json } = await refund(orderId, body);
+
+      assert.deepEqual([status, json['type']], [400, '/problems/validation-failed']);
+      assert.match(String(json['detail']), detail);
+      assert.deepEqual((await api.get(`/orders/${orderId}/refunds`)).json['refunds'], []);
+      assert.equal((await refund(orderId, { amount: 1 })).status, 201);
+    });
+  }
+
+  for (const body of [{}, { restock: true }]) {
+    it(`is all that remains for ${JSON.stringify(body)}`, async () => {
+      const { status, json } = await refund(await placeOrder(), body);
+
+      assert.deepEqual([status, json['amount']], [201, ORDER.amount]);
+    });
+  }
+
+  it('may be null or lack its body in the repeat of an accepted refund', async () => {
+    const orderId = await placeOrder();
+    // Both forms have the fingerprint of `{}`.
+    const first = await refund(orderId, {});
+
+    for (const body of [{ amount: null }, undefined]) {
+      const again = await refund(orderId, body);
+      assert.deepEqual([again.status, again.body], [201, first.body]);
+    }
+  });
+
+  it('may be missing beside items in the repeat of a refund that was accepted so', async () => {
+    const orderId = await placeOrder();
+    const first = await refund(orderId, { ...ONE_UNIT, amount: ORDER.amount });
+    const route = '/orders/:orderId/refunds';
+    await api.database.pool.query('update claims set request_hash = $1 where resource_id = $2', [
+      fingerprint({ method: 'POST', route, query: { orderId }, body: ONE_UNIT }),
+      first.json['refundId'],
+    ]);
+
+    const again = await refund(orderId, ONE_UNIT);
+
+    assert.deepEqual([again.status, again.body], [201, first.body]);
+  });
+
+  it('cannot be "all" beside items in the client', async () => {
+    const url = await api.app.listen({ host: '127.0.0.1', port: 0 });
+    const { orders } = new OrderSaga({ url, token: 'token-a' });
+
+    await assert.rejects(
+      orders.refund(await placeOrder(), { ...ONE_UNIT, amount: 'all' }, { idempotencyKey: 'all' }),
+      { type: 'validation-failed', outcomeUnknown: false, message: /required with items/ },
+    );
+  });
+});
