@@ -46,6 +46,9 @@ async function checkout({ key, cart, paymentMethod }) {
     const result = await shop.orders.place(order, { idempotencyKey: key, waitSeconds: 3 });
     return result.status === 'processing' ? ((await failureOf(result)) ?? result) : result;
   } catch (error) {
+    // A page that was left open for days repeats its attempt after the response has expired.
+    if (error.type === 'idempotency-key-expired')
+      return { status: error.problem.orderStatus, orderId: error.orderId };
     // After any other error an order may exist, so the page must keep its key.
     if (!['validation-failed', 'card-data-refused'].includes(error.type) || error.outcomeUnknown)
       throw error;

@@ -2,8 +2,20 @@ import type { TestMutant, Tests } from './mutant.js';
 
 const events = (grep: string): Tests => ({ files: ['test/webhooks/events.test.ts'], grep });
 
-/** Mistakes in what is kept of an order: its personal fields and its webhook events. */
+/** Mistakes in what is kept of an order: its key, its personal fields and its webhook events. */
 export const RECORD_MUTANTS: readonly TestMutant[] = [
+  {
+    name: 'a purged key is new again',
+    mistake: 'nobody repeats a request after a week',
+    tests: { files: ['test/api/expired-keys.test.ts'], grep: 'names its order' },
+    edits: [
+      {
+        file: 'src/saga/postgres/records.ts',
+        find: 'rows.keepsKey ? sagas : undefined',
+        replace: 'undefined',
+      },
+    ],
+  },
   {
     name: 'a redaction despite a debt',
     mistake: 'an order that has ended owes nothing',

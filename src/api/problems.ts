@@ -23,6 +23,12 @@ export const API_PROBLEMS = problemTypes({
     ...KEY_REUSED,
     detail: `${KEY_REUSED.detail} Or look it up: an order with GET /orders?q={URL-encoded key} or "order-saga list -q KEY", and a refund with GET /orders/{orderId}/refunds. Do that first, because another key can charge or refund a second time.`,
   },
+  'idempotency-key-expired': {
+    status: 409,
+    title: 'The key has already placed an order',
+    detail:
+      "That order's response is no longer stored, and the body was not compared with its request. Nothing was charged now. Read the order, and use a new key only if this is another purchase.",
+  },
   'idempotency-key-taken': {
     status: 409,
     title: 'Another deployment has used this key',
@@ -141,8 +147,14 @@ export const ALL_PROBLEMS: ReadonlyMap<string, ProblemType> = new Map(
   }),
 );
 
-export function toProblem({ type, id, ...options }: StartProblem): Problem {
+export function toProblem({ type, id, sagaStatus, ...options }: StartProblem): Problem {
   const problemType = { ...PROTOCOL_PROBLEMS, ...API_PROBLEMS }[type];
+  if (type === 'idempotency-key-expired') {
+    return new Problem(problemType, {
+      detail: `The key belongs to ${id}, whose status is ${sagaStatus}. ${problemType.detail}`,
+      fields: { orderId: id, orderStatus: sagaStatus },
+    });
+  }
   const fields = id && { [isOrderId(id) ? 'orderId' : 'refundId']: id };
   return new Problem(problemType, { ...options, ...(fields && { fields }) });
 }

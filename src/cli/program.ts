@@ -78,6 +78,7 @@ Examples:
 With ORDER_DEFAULTS=off, as with Stripe, --currency, --item and --payment-method are required.
 If no response came, run the same command with the same key. The order is placed only once.
 The same key with a different order is rejected with 409 idempotency-key-reused and exit code 3.
+A key whose response has expired gets 409 idempotency-key-expired, which names its order, and exit code 3.
 ${EXIT_CODES_HELP}`,
     )
     .action((options: Submission) => run(options, (context) => submit(context, options)));

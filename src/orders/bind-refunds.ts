@@ -42,6 +42,8 @@ export function bindRefunds(
     limits: { ...limitsOf(config), recordTtlSeconds: RECORD_TTL_SECONDS },
     workflowIdPrefix: 'refund-',
     deriveId: refundIdOf,
+    // Its key never expires, so a refund whose record is lost gets its response from its row.
+    keepsKeys: false,
     prioritize: true,
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
     response: (outcome, { input }) => refundResponseOf(outcome, input),

@@ -12,6 +12,7 @@ import { STEP_NAMES } from '../../src/workflows/order-saga.js';
 import { isAddedProblem } from '../support/added-steps.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';
+import { forgetKey } from '../support/records.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
 import { as, BODIES, operationsOf, schemesOf, validRequest } from './openapi-requests.js';
@@ -343,6 +344,12 @@ describe('/openapi.json', () => {
           await send('placeOrder', { headers: key });
           return sendBody('placeOrder', { ...A_BODY, amount: 1 }, key);
         },
+        'idempotency-key-expired': async () => {
+          const key = randomUUID();
+          await send('placeOrder', { headers: { 'idempotency-key': key } });
+          await forgetKey(api.stores, key);
+          return send('placeOrder', { headers: { 'idempotency-key': key } });
+        },
         'idempotency-key-taken': async () => {
           const key = randomUUID();
           const other = await startApi();
@@ -436,9 +443,17 @@ describe('/openapi.json', () => {
         },
         'refund-exceeds-charge': () => sendBody('refundOrder', { amount: A_BODY.amount + 1 }),
         'restock-exceeds-order': () =>
-          sendBody('refundOrder', { amount: 1, restock: true, items: [{ sku: 'OTHER', quantity: 1 }] }),
+          sendBody('refundOrder', {
+            amount: 1,
+            restock: true,
+            items: [{ sku: 'OTHER', quantity: 1 }],
+          }),
         'returns-not-supported': () =>
-          sendBody('refundOrder', { amount: 1, restock: true, items: [{ sku: 'DEFAULT', quantity: 1 }] }),
+          sendBody('refundOrder', {
+            amount: 1,
+            restock: true,
+            items: [{ sku: 'DEFAULT', quantity: 1 }],
+          }),
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
           withSettings({}, async (other) =>

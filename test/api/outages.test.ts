@@ -9,6 +9,7 @@ import { proxyTo } from '../support/proxy-to.js';
 import { loseRecord } from '../support/records.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
+import { storeSecondOrder } from './shared-key.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiResponse, ApiStack } from './stack.js';
 
@@ -87,7 +88,7 @@ describe('while Temporal is down', () => {
     });
   }
 
-  it('names no order and accepts no cancel if a purged key may still belong to its earlier order', async () => {
+  it('stores nothing for a purged key, and accepts no cancel of an order that shares its key', async () => {
     await line.heal();
     const key = randomUUID();
     let first: ApiResponse = await api.post({ key });
@@ -95,15 +96,16 @@ describe('while Temporal is down', () => {
     // As the purge does, days before Temporal forgets the order.
     await loseRecord(api.stores, { key });
     await line.close();
+    const before = await api.rows();
     const unavailable = await api.post({ key });
     assert.deepEqual(
       [unavailable.status, unavailable.json['orderId'], unavailable.headers['location']],
       [503, undefined, undefined],
     );
-    const sql = 'select resource_id as id from claims where key_digest = $1';
-    const { rows } = await api.database.pool.query<{ id: string }>(sql, [digestOf(key)]);
+    assert.deepEqual(await api.rows(), before);
+    const second = await storeSecondOrder(api, key);
 
-    const cancelled = await api.post({ url: `/orders/${rows[0]!.id}/cancel`, body: {} });
+    const cancelled = await api.post({ url: `/orders/${second}/cancel`, body: {} });
 
     assert.deepEqual(
       [cancelled.status, cancelled.json['type']],

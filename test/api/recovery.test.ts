@@ -4,7 +4,6 @@ import { mintOrderId } from '../../src/domain/order-id.js';
 import { digestOf, workflowIdFor } from '../../src/saga/client/index.js';
 import { lookUp } from '../../src/saga/client/temporal/runs.js';
 import type { RecordRef } from '../../src/saga/common/index.js';
-import { loseWorkflow } from '../support/background.js';
 import { failTasks } from '../support/fail-tasks.js';
 import { anInput, anOrder, boundOrders, orderStore } from '../support/orders.js';
 import { expireRecord, loseRecord, loseRows } from '../support/records.js';
@@ -409,19 +408,6 @@ describe('recovery of an idempotency record', () => {
       await api.client.workflow.getHandle(workflowId).terminate();
     });
   }
-
-  it('places a new order for an expired key if Temporal has deleted the workflow', async () => {
-    const key = randomUUID();
-    const first = await api.post({ key });
-    await expireRecord(api.stores, { key });
-    await loseWorkflow(api.client, workflowIdOf(key));
-
-    const again = await api.post({ key });
-
-    assert.equal(again.status, 201);
-    assert.notEqual(again.json['orderId'], first.json['orderId']);
-    assert.equal(again.headers['idempotent-replayed'], undefined);
-  });
 
   it('reports an order whose workflow was terminated as still running', async () => {
     const key = randomUUID();

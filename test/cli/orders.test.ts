@@ -7,6 +7,7 @@ import { startServer } from '../support/local-server.js';
 import { ended } from '../support/money.js';
 import { place } from '../support/placed.js';
 import { execute, runProcess } from '../support/process.js';
+import { forgetKey } from '../support/records.js';
 import { sharedStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
@@ -90,6 +91,18 @@ describe('the command line', () => {
     );
     const { error } = jsonOf(json) as { error: { type: string } };
     assert.deepEqual([json.exitCode, error.type], [3, '/problems/idempotency-key-reused']);
+  });
+
+  it('names the order of an expired key, and exits with 3', async () => {
+    const key = randomUUID();
+    const orderId = orderIdOf(await run([...SUBMIT, '--key', key]));
+    await forgetKey(stack, key);
+
+    const again = await run([...SUBMIT, '--key', key]);
+
+    assert.deepEqual([again.exitCode, again.out], [3, '']);
+    assert.match(again.err, /\(409 idempotency-key-expired\)/);
+    assert.ok(again.err.includes(`${orderId}, whose status is confirmed`), again.err);
   });
 
   for (const [what, args, slug] of [

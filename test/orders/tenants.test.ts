@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/index.js';
+import { ORDERS_TABLE } from '../../src/orders/store/order-rows.js';
 import { createRecords } from '../../src/saga/postgres/records.js';
 import { createOrderChanges } from '../../src/orders/store/order-changes.js';
 import { createOrderEvidence } from '../../src/orders/store/order-evidence.js';
@@ -59,6 +60,9 @@ const INTRUSIONS: {
     },
     find: async ({ claims }, { request }) => {
       assert.equal(await claims.find(request), undefined);
+    },
+    findPurged: async ({ claims }, { request, workflowId }) => {
+      assert.equal(await claims.findPurged({ ...request, workflowId }), undefined);
     },
     adopt: ({ claims }, { request, owned, writes }) => claims.adopt(request, owned.orderId, writes),
     release: ({ claims }, { request, writes }) =>
@@ -440,7 +444,7 @@ const NO_ROW_WRITES: RowWrites = {
 
 function storesOn(pool: pg.Pool) {
   return {
-    claims: createRecords(pool, 'claims'),
+    claims: createRecords(pool, 'claims', ORDERS_TABLE),
     sagas: orderStore(pool) as Omit<
       ReturnType<typeof orderStore>,
       'pool' | 'records' | 'rowWrites' | 'requireTables'

@@ -7,11 +7,12 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import Fastify from 'fastify';
 import type { FastifyInstance } from 'fastify';
 import { bindSaga, bindWorkflow, purgeOnce, reconcileOnce } from '../../src/saga/client/index.js';
-import type { BoundSaga, BoundWorkflow } from '../../src/saga/client/index.js';
+import type { BoundSaga, BoundWorkflow, Submitted } from '../../src/saga/client/index.js';
 import { idempotentStart } from '../../src/saga/fastify/index.js';
 import { migrate } from '../../src/saga/postgres/index.js';
 import { sagaPlugin } from '../../src/saga/worker/index.js';
 import { requireWorkflows } from '../../src/saga/worker/setup-checks.js';
+import { loseWorkflow, untilClosed } from '../support/background.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { resetToStart } from '../support/reset.js';
@@ -360,6 +361,52 @@ describe('the library with its defaults', () => {
       assert.equal(await purgeOnce([trips]), 3);
 
       assert.deepEqual(await send(), first);
+    });
+
+    /** Submits a request, and repeats it once the purge and Temporal have both dropped its key. */
+    async function repeatForgotten(submit: (key: string) => Promise<Submitted>) {
+      const key = randomUUID();
+      const first = await submit(key);
+      const { rows } = await database.pool.query<{ id: string }>(
+        'select workflow_id as id from saga_instances where id = $1',
+        [first.id],
+      );
+      await untilClosed(client, rows[0]!.id);
+      await database.pool.query('delete from saga_requests where resource_id = $1', [first.id]);
+      await loseWorkflow(client, rows[0]!.id);
+      return { first, again: await submit(key) };
+    }
+    const MESSAGE = { tenant: 'me', route: 'queue', body: {} };
+
+    for (const [ids, options] of [
+      ['random', {}],
+      ['derived', { deriveId: ({ keyDigest }: { keyDigest: string }) => keyDigest }],
+    ] as const) {
+      it(`the purge and Temporal’s retention, after which a key names its saga with a ${ids} ID`, async () => {
+        const saga = bindSaga(tripSaga, { client, pool: database.pool, taskQueue, ...options });
+
+        const { first, again } = await repeatForgotten((key) =>
+          saga.submit({ ...MESSAGE, key }, (id) => ({ id })),
+        );
+
+        assert.deepEqual(
+          [first.status, again.status, again.problem, again.id],
+          [201, 409, 'idempotency-key-expired', first.id],
+        );
+        assert.match(
+          again.body,
+          new RegExp(`not compared.*${first.id}, whose status is confirmed`),
+        );
+      });
+    }
+
+    it('the purge and Temporal’s retention, after which a plain workflow’s key is free', async () => {
+      const { first, again } = await repeatForgotten((key) =>
+        halves.submit({ ...MESSAGE, key }, () => ({ value: 2 })),
+      );
+
+      assert.equal(again.status, 201);
+      assert.notEqual(again.id, first.id);
     });
   });
 });

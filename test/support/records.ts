@@ -6,7 +6,7 @@ import type { Client } from '@temporalio/client';
 import type pg from 'pg';
 import { digestOf } from '../../src/saga/client/index.js';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
-import { untilClosed } from './background.js';
+import { loseWorkflow, untilClosed } from './background.js';
 
 export interface Stores {
   readonly ordersPool: pg.Pool;
@@ -27,6 +27,16 @@ export async function loseRecord(stores: Stores, which: Which): Promise<void> {
   await stores.ordersPool.query('delete from claims where resource_id = any($1)', [
     await settledIds(stores, which),
   ]);
+}
+
+/** Does to an ended order what the purge and Temporal's retention do, so that only its row remains. */
+export async function forgetKey(stores: Stores, key: string): Promise<void> {
+  const { rows } = await stores.ordersPool.query<{ id: string }>(
+    'select workflow_id as id from claims where key_digest = $1',
+    [digestOf(key)],
+  );
+  await loseRecord(stores, { key });
+  for (const { id } of rows) await loseWorkflow(stores.temporal, id);
 }
 
 /** Also deletes the order's or the refund's row. It is one statement, so that no reconciler sees half a loss. */

@@ -16,6 +16,7 @@ const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';
 /** The problems that have the field `orderId`. */
 const WITH_ORDER = [
   'engine-unavailable',
+  'idempotency-key-expired',
   'order-not-cancellable',
   'undo-not-stuck',
   'paid-outside-refused',
@@ -81,6 +82,7 @@ function exampleOf(type: ProblemType): string {
   }
   const fields = {
     ...(WITH_ORDER.includes(type.slug) && { orderId: EXAMPLE_ORDER_ID }),
+    ...(type.slug === 'idempotency-key-expired' && { orderStatus: 'confirmed' }),
     ...(type.slug === 'refund-exceeds-charge' && { refundable: 100 }),
     ...(type.slug === 'restock-exceeds-order' && { returnable: [{ sku: 'BOOK', quantity: 1 }] }),
     ...(type.slug === 'not-ready' && { checks: [EXAMPLE_CHECK] }),

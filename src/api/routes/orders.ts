@@ -51,7 +51,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
         tags: ['orders'],
         summary: 'Place an order',
         description:
-          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
+          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Once that response has expired, the key gets `409 idempotency-key-expired`, and never places another order. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
         querystring: NoQuery,
         body: PlaceOrderBody,
         documentedBody: documentedBody(rules),
@@ -70,6 +70,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
         },
         problems: [
           'card-data-refused',
+          'idempotency-key-expired',
           'idempotency-key-taken',
           'request-in-progress',
           'engine-unavailable',

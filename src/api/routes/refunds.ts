@@ -132,7 +132,9 @@ function requireConsistent({ amount, restock, items }: RefundRequest['body']): v
 function requireStatedAmount(request: RefundRequest): void {
   const { amount, items } = request.body;
   if (items !== undefined && amount === undefined)
-    throw invalid('body/amount is required with items. Send the money for these units, or 0 for none.');
+    throw invalid(
+      'body/amount is required with items. Send the money for these units, or 0 for none.',
+    );
   const advice = 'Send an amount, or {} to refund all that remains.';
   if (!hasBody(request)) throw invalid(`The body must not be empty. ${advice}`);
   if (wasNull(request, 'amount')) throw invalid(`body/amount must not be null. ${advice}`);

@@ -1,7 +1,8 @@
 /** The response schemas that several route files share. */
 import { Type } from 'typebox';
 import { OrderSchema, RefundSchema, REJECTION_FIELDS } from '../../orders/document-schemas.js';
-import { orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.js';
+import { oneOf, orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.js';
+import { SAGA_STATUSES } from '../../saga/model/index.js';
 import { component } from '../openapi/components.js';
 
 export const OrderResponse = component('Order', OrderSchema);
@@ -45,6 +46,9 @@ export const ProblemResponse = component(
       }),
     ),
     orderId: Type.Optional(orderId),
+    orderStatus: Type.Optional(
+      oneOf(SAGA_STATUSES, 'The status of the order that has used an expired key.'),
+    ),
     sagaId: Type.Optional(sagaId),
     refundId: Type.Optional(refundId),
     refundable: Type.Optional(

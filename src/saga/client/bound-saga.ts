@@ -64,7 +64,10 @@ type Submitting<Input> = {
    */
   submit(submission: Submission<Input>, inputOf: (id: string) => Input): Promise<Submitted>;
 
-  /** Whether this same submission was accepted before. A rule that has tightened since should let it through. */
+  /**
+   * Whether this same submission was accepted before, or its key has expired. A rule that has tightened since should let
+   * it through.
+   */
   isRepeat(submission: Submission<Input>): Promise<boolean>;
 };
 

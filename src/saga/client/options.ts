@@ -57,6 +57,11 @@ export interface StartOptions<Input> extends Omit<StartHooks, 'isForeign'> {
   readonly limits: Limits;
   /** The workflow ID is this prefix and a digest of tenant, route and key. Default: the workflow type and a dash. */
   readonly workflowIdPrefix: string;
+  /**
+   * Whether a row keeps its key from starting anything after the key's record is purged. Default: true for a saga.
+   * @internal
+   */
+  readonly keepsKeys?: boolean;
   /** Default: a random UUID. */
   mintId(): string;
   /** The body of a 202, and the headers that tell the client where and when to look again. */
@@ -102,7 +107,7 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   searchAttributes?(input: Input): Readonly<Record<string, string>>;
   /**
    * Lets the purge delete a saga's row, with its input, this long after its end. The row stays for as long as its key
-   * replays the response or Temporal has its workflow. Default: rows are kept.
+   * replays the response or Temporal has its workflow. Without the row, its key starts a new saga. Default: rows are kept.
    */
   readonly retentionSeconds?: number;
   /** Makes waiting cheap. Give it to the API and to the workers. It applies to new workflows. */
@@ -136,6 +141,7 @@ const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
   taskQueue: 1,
   limits: 1,
   workflowIdPrefix: 1,
+  keepsKeys: 1,
   mintId: 1,
   deriveId: 1,
   response: 1,
@@ -187,7 +193,11 @@ export function sagaOptionsOf<Input>(
     );
   }
   if (given.sweep !== undefined) requireWaitChecks(definition.workflow, given.sweep);
-  return { response: defaultResponse, ...startOptionsOf<Input>(definition, given) };
+  return {
+    response: defaultResponse,
+    keepsKeys: true,
+    ...startOptionsOf<Input>(definition, given),
+  };
 }
 
 function requireWaitChecks(workflow: string, sweep: WaitSweep<never>): void {

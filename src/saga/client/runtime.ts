@@ -65,7 +65,7 @@ export function createRuntime<Input>(
     return {
       mintId: () => derivedId ?? options.mintId(),
       isIdDerived: derivedId !== undefined,
-      rows: { ...store.rowWrites(request, requested, columns), admit },
+      rows: { ...store.rowWrites(request, requested, columns), admit, keepsKey: options.keepsKeys },
       // A stored saga keeps its input and its plan, whatever this build would choose now.
       workflowOf: async (id, isNew) => {
         const isFirstStart = isNew && derivedId === undefined;

@@ -42,7 +42,8 @@ type Owner = Pick<StartOnceOptions<unknown>, 'tenant' | 'scope'>;
 declare module 'fastify' {
   interface FastifyRequest {
     /**
-     * Whether the key has a record of this same request. A rule that has tightened since should let it through.
+     * Whether this same request was accepted before, or its key has expired. A rule that has tightened since should let
+     * it through.
      *
      * @param owner the `tenant` and `scope` that the route passes to `startOnce`.
      */

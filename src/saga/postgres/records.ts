@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { Queryable } from '../../util/queryable.js';
-import type { RecordRef } from '../common/index.js';
+import type { RecordRef, SagaStatus } from '../common/index.js';
 import { batchedRead } from './batched-read.js';
 import { inTransaction } from './borrow.js';
 import { Overloaded } from './errors.js';
@@ -40,6 +40,8 @@ export interface RowWrites {
   /** Deletes the rows that were written for this key and never used. */
   readonly deleteOthers: (keptId: string) => SqlPart;
   readonly admit?: Admit | undefined;
+  /** True if a row keeps its key from a new resource after the record has gone. */
+  readonly keepsKey?: boolean | undefined;
 }
 
 /** Runs in the transaction that inserts a new saga's row, after the insert. If it throws, nothing is stored. */
@@ -57,6 +59,16 @@ export type RecordState =
     }
   | { readonly kind: 'other-body'; readonly finished: boolean; readonly isOtherSaga?: true };
 
+/**
+ * A key that has no record any more, but whose saga still has its row.
+ * @internal
+ */
+export interface PurgedKey {
+  readonly kind: 'purged';
+  readonly resourceId: string;
+  readonly status: SagaStatus;
+}
+
 type Sagas = Pick<SagaTable<unknown>, 'name' | 'id' | 'only'>;
 
 /** The key belongs to another saga in the same scope. */
@@ -69,18 +81,22 @@ const MAX_ROUNDS = 5;
 export type Records = {
   /**
    * Inserts the record together with its resource's row, or returns the state of the record that came first.
+   * It writes nothing for a purged key that a row keeps.
    *
-   * @param isFree whether an expired record may be replaced. That holds only if nothing else remembers its key.
+   * @param isFree whether an expired record may be deleted. That holds only if nothing else remembers its key.
    */
   take(
     request: KeyedRequest,
     resourceId: string,
     rows: RowWrites,
     isFree: (resourceId: string) => Promise<boolean>,
-  ): Promise<RecordState>;
+  ): Promise<RecordState | PurgedKey>;
 
   /** The record's state, also after its expiry. */
   find(request: KeyedRequest): Promise<RecordState | undefined>;
+
+  /** @returns undefined if the key has a record, or no row. */
+  findPurged(request: KeyedRequest): Promise<PurgedKey | undefined>;
 
   /**
    * Points a lost or unfinished record at the resource that the key's workflow has, and deletes unused rows.
@@ -118,6 +134,8 @@ export function createRecords(pool: pg.Pool, table: string, sagas?: Sagas): Reco
           await pool.query(statements.deleteExpired, keyOf(request));
         }
         if (await insert(request, resourceId, rows)) return { kind: 'new', resourceId };
+        const purged = rows.keepsKey ? await findPurged(request) : undefined;
+        if (purged !== undefined) return purged;
       }
       throw new Overloaded('requests with this key');
     },
@@ -126,6 +144,8 @@ export function createRecords(pool: pg.Pool, table: string, sagas?: Sagas): Reco
       const row = await read(request);
       return row && toState(row, request);
     },
+
+    findPurged,
 
     async adopt(request, resourceId, rows, hasEnded = false) {
       const values = [...valuesOf(request, resourceId), hasEnded];
@@ -148,9 +168,16 @@ export function createRecords(pool: pg.Pool, table: string, sagas?: Sagas): Reco
     },
   };
 
+  async function findPurged(request: KeyedRequest): Promise<PurgedKey | undefined> {
+    if (sagas === undefined) return undefined;
+    const values = [...keyOf(request), request.workflowId];
+    return (await pool.query<PurgedKey>(findPurgedIn(table, sagas), values)).rows[0];
+  }
+
   async function insert(request: KeyedRequest, id: string, rows: RowWrites): Promise<boolean> {
+    const claim = statements.insert(rows.keepsKey ? sagas : undefined);
     const insertOn = (db: Queryable): Promise<boolean> =>
-      write(db, statements.insert, valuesOf(request, id), rows.insert(id));
+      write(db, claim, valuesOf(request, id), rows.insert(id));
     if (rows.admit === undefined) return insertOn(pool);
     return inTransaction(pool, async (tx) => {
       const isNew = await insertOn(tx);
@@ -212,10 +239,25 @@ const valuesOf = (request: KeyedRequest, resourceId: string): unknown[] => [
   request.workflowId,
 ];
 
+/**
+ * The rows of a key of the tenant $1. `is true` leaves Postgres only the index of the workflow IDs. Without statistics,
+ * it could choose another one, and read all the rows of a tenant.
+ */
+const rowsOfKey = ({ name, only = 'true' }: Sagas, workflowId: string): string =>
+  `from ${name} o where o.workflow_id = ${workflowId} and (o.tenant = $1 and ${only}) is true`;
+
+/** Stored sagas may share a key. It then belongs to the latest one that is decided. */
+const findPurgedIn = (table: string, sagas: Sagas): string => `
+  select 'purged' as kind, o.${sagas.id} as "resourceId", o.status ${rowsOfKey(sagas, '$4')}
+    and not exists (select from ${table} c where c.tenant = $1 and c.scope = $2 and c.key_digest = $3)
+  order by o.decision is null, o.created_at desc limit 1`;
+
 const statementsOn = (table: string, sagas: Sagas | undefined) => ({
-  insert: `
+  /** @param keepers the rows that keep their keys. The check is part of the insert, so no purge can come in between. */
+  insert: (keepers: Sagas | undefined): string => `
     insert into ${table} (tenant, scope, key_digest, idempotency_key, request_hash, resource_id, workflow_id)
-    values ($1, $2, $3, $4, $5, $6, $7)
+    select $1, $2, $3, $4, $5, $6, $7
+    ${keepers ? `where not exists (select ${rowsOfKey(keepers, '$7')})` : ''}
     on conflict do nothing
     returning resource_id`,
 

@@ -85,7 +85,7 @@ type Reads<Input> = {
    */
   resultOf: (saga: Ref) => Promise<unknown>;
   /**
-   * Whether another saga was requested under the same idempotency key, as after the key's expiry.
+   * Whether another saga was requested under the same idempotency key. Stored sagas may share one.
    * @internal
    */
   sharesKey(saga: SagaRef): Promise<boolean>;

@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { digestOf, fingerprint, workflowIdFor } from '../../../src/saga/client/index.js';
-import type {
-  KeyedRequest,
-  Records,
-  RecordState,
-  RowWrites,
-} from '../../../src/saga/postgres/index.js';
+import type { KeyedRequest, Records, RowWrites } from '../../../src/saga/postgres/index.js';
 import { createRecords } from '../../../src/saga/postgres/records.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
@@ -57,7 +52,7 @@ describe('an idempotency record', () => {
     request: KeyedRequest,
     id: string = randomUUID(),
     isFree = true,
-  ): Promise<RecordState> =>
+  ): ReturnType<Records['take']> =>
     records.take(request, id, thingsOf(request), () => Promise.resolve(isFree));
 
   const things = async (): Promise<string[]> => {

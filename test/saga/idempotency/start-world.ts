@@ -90,6 +90,7 @@ export class StartWorld {
           if (row !== undefined) return row;
         }
       },
+      findPurged: () => Promise.resolve(undefined),
       purge: () => Promise.resolve(0),
       find: (request) => step('find', () => stateOf(rows.get(request.keyDigest), request)),
       adopt: (request, resourceId) =>

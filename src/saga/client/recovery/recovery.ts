@@ -102,7 +102,7 @@ export function createRecovery<Input>(
     return 'running';
   }
 
-  /** A purged key was used again, and its terminated workflow has no result. The row has the outcome. */
+  /** A purged key was repeated, and its terminated workflow has no result. The row has the outcome. */
   async function restoreResponse(saga: OpenSaga<Input>): Promise<Recovered> {
     const { record, reason, steps } = saga;
     if (record === undefined || saga.hasResponse) return 'ended';

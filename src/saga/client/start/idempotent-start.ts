@@ -1,8 +1,10 @@
 import type { Client } from '@temporalio/client';
+import type { SagaStatus } from '../../common/index.js';
 import { explainMissingTable } from '../../postgres/migrate.js';
 import type {
   Admit,
   KeyedRequest,
+  PurgedKey,
   Records,
   RecordState,
   RowWrites,
@@ -51,11 +53,13 @@ export type StartResult =
       | { readonly kind: 'started'; readonly runId: string | undefined }
       /** `abandoned`: the workflow closed without an outcome. */
       | { readonly kind: 'running' | 'abandoned' }
-      /** The record is stored and the workflow may have started. The client repeats the key. */
+      /** The key's record and workflow are gone, so neither its request nor its response is known. */
+      | { readonly kind: 'expired'; readonly status: SagaStatus }
+      /** The resource is stored and its workflow may have started. The client repeats the key. */
       | {
           readonly kind: 'engine-unavailable';
           readonly cause: unknown;
-          /** True if the key had an earlier resource. Only Temporal knows which of the two it has now. */
+          /** True if only Temporal knows whether this is the request's resource, because the key was used before. */
           readonly isTentative?: boolean;
         }
     ));
@@ -83,7 +87,7 @@ export function createRecoveringStart<Input>(
 
   return async (request, operation) => {
     const result = await tryStart(request, operation).catch(explainMissingTable);
-    if (result.kind === 'engine-unavailable') {
+    if (result.kind === 'engine-unavailable' && !result.isTentative) {
       return {
         ...result,
         isTentative: await store.sharesKey({ ...request, id: result.resourceId }),
@@ -107,7 +111,7 @@ export function createRecoveringStart<Input>(
  */
 export function createStartAttempt(records: Records, client: Client, hooks: Hooks = {}) {
   return async (request: KeyedRequest, operation: Operation): Promise<StartResult> => {
-    const take = (): Promise<RecordState> =>
+    const take = (): Promise<RecordState | PurgedKey> =>
       records.take(request, operation.mintId(), operation.rows, (id) => isForgotten(request, id));
     const record = await (hooks.aroundRecord?.(take) ?? take());
     const result = await decideFromRecord(request, operation, record);
@@ -118,7 +122,7 @@ export function createStartAttempt(records: Records, client: Client, hooks: Hook
     return result;
   };
 
-  /** An expired key is free once Temporal has no workflow for its resource. If Temporal is down, it is not. */
+  /** An expired record still replays while Temporal has its resource's workflow, or is down. */
   async function isForgotten({ workflowId }: KeyedRequest, resourceId: string): Promise<boolean> {
     try {
       const found = await lookUp(client, workflowId);
@@ -148,10 +152,12 @@ export function createStartAttempt(records: Records, client: Client, hooks: Hook
    * | unfinished, other body | its memo decides                | `checkConflict`                                       |
    * | new                    | none, so the start succeeds     | `started`: the ordinary case                          |
    * | new                    | just started for this record    | `started`: the reconciler or a repeat was faster      |
-   * | new                    | older, so the start is rejected | `follow`: the first record was purged or lost         |
+   * | new                    | older, so the start is rejected | `follow`: the first record was lost with its row      |
    * | unfinished             | none                            | `started`, or `abandoned` if the outcome is decided   |
    * | unfinished             | exists                          | `follow`: `running`, `completed` or `abandoned`       |
-   * | new or unfinished      | Temporal is down                | `engine-unavailable`                                  |
+   * | purged, with a row     | exists                          | `follow`                                              |
+   * | purged, with a row     | none                            | `expired`                                             |
+   * | any but finished       | Temporal is down                | `engine-unavailable`                                  |
    *
    * Two rare cases add the other branches. `OTHER_SAGA`: another saga has this key or this id. `isIdDerived`: a refund's
    * id follows from its key, so an equal id does not prove that the workflow is this request's own.
@@ -159,8 +165,9 @@ export function createStartAttempt(records: Records, client: Client, hooks: Hook
   async function decideFromRecord(
     request: KeyedRequest,
     operation: Operation,
-    record: RecordState,
+    record: RecordState | PurgedKey,
   ): Promise<StartResult> {
+    if (record.kind === 'purged') return followPurged(request, operation, record);
     if (record.kind === 'completed')
       return record.lacksRow && (await isOfOtherSaga(request)) ? OTHER_SAGA : record;
     if (record.kind === 'other-body')
@@ -193,6 +200,26 @@ export function createStartAttempt(records: Records, client: Client, hooks: Hook
     } catch (cause) {
       if (!(cause instanceof EngineUnavailable)) throw cause;
       return { kind: 'engine-unavailable', resourceId, cause };
+    }
+  }
+
+  /** Never starts a workflow, so it does not matter at which moment Temporal forgets the key. */
+  async function followPurged(
+    request: KeyedRequest,
+    operation: Operation,
+    { resourceId, status }: PurgedKey,
+  ): Promise<StartResult> {
+    try {
+      const found = await lookUp(client, request.workflowId);
+      const isGone =
+        found.kind === 'unknown' ||
+        (await hooks.isForeign?.(found)) ||
+        (await hooks.isOtherSaga?.(found));
+      if (isGone) return { kind: 'expired', resourceId, status };
+      return await follow(request, operation, found);
+    } catch (cause) {
+      if (!(cause instanceof EngineUnavailable)) throw cause;
+      return { kind: 'engine-unavailable', resourceId, cause, isTentative: true };
     }
   }
 
@@ -254,9 +281,9 @@ export function createStartAttempt(records: Records, client: Client, hooks: Hook
   }
 }
 
-function kindOf(record: RecordState, { kind }: StartResult): RequestKind {
+function kindOf(record: RecordState | PurgedKey, { kind }: StartResult): RequestKind {
   if (record.kind === 'completed' && kind === 'completed') return 'replayed';
-  if (kind === 'other-body' || kind === 'other-deployment') return 'conflict';
+  if (kind === 'other-body' || kind === 'other-deployment' || kind === 'expired') return 'conflict';
   if (kind === 'running') return 'in-progress';
   if (kind === 'completed' || kind === 'abandoned') return 'resumed';
   if (record.kind === 'new') return 'new';

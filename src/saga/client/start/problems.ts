@@ -1,4 +1,5 @@
 import { STATUS_CODES } from 'node:http';
+import type { SagaStatus } from '../../common/index.js';
 
 const PROBLEMS = {
   'idempotency-key-missing': [400, 'Send an Idempotency-Key header.'],
@@ -9,6 +10,10 @@ const PROBLEMS = {
   'idempotency-key-reused': [
     409,
     'This Idempotency-Key was used for a different request. That request may have taken effect. Repeat it unchanged to get its result.',
+  ],
+  'idempotency-key-expired': [
+    409,
+    'This Idempotency-Key was used before, and its response is no longer stored. The body was not compared, and nothing was started.',
   ],
   'idempotency-key-taken': [
     409,
@@ -21,8 +26,10 @@ const PROBLEMS = {
 /** Why a keyed request gets no stored response. */
 export interface StartProblem {
   readonly type: keyof typeof PROBLEMS;
-  /** The saga that may still start. */
+  /** The saga that may still start, or the one that has used an expired key. */
   readonly id?: string;
+  /** The status of the saga that has used an expired key. */
+  readonly sagaStatus?: SagaStatus;
   /** Replaces the type's usual message. */
   readonly detail?: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -55,12 +62,15 @@ export const responseOfError = ({
 /** @internal */
 export function defaultError({
   type,
+  id,
+  sagaStatus,
   detail,
   headers = {},
   cause,
 }: StartProblem): Error & HttpError {
   const [statusCode, message] = PROBLEMS[type];
-  return Object.assign(new Error(detail ?? message, { cause }), {
+  const owner = sagaStatus ? ` The key belongs to ${id}, whose status is ${sagaStatus}.` : '';
+  return Object.assign(new Error(detail ?? message + owner, { cause }), {
     code: type,
     statusCode,
     headers,

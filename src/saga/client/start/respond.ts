@@ -85,15 +85,18 @@ export function keyedRequestOf(
 }
 
 /**
- * Whether the key has a record of this same request.
+ * Whether the key has a record of this same request. A purged key that a row keeps counts with any request, because it
+ * starts nothing.
  * @internal
  */
 export async function isRepeated<Input>(
   saga: Startable<Input>,
   request: KeyedRequest,
 ): Promise<boolean> {
-  const record = await saga.options.store.records.find(request);
-  return record !== undefined && record.kind !== 'other-body';
+  const { store, keepsKeys } = saga.options;
+  const record = await store.records.find(request);
+  if (record !== undefined) return record.kind !== 'other-body';
+  return keepsKeys === true && (await store.records.findPurged(request)) !== undefined;
 }
 
 /**
@@ -119,6 +122,8 @@ export async function startAndRespond<Input>(
   if (result.kind === 'other-deployment') return { problem: { type: 'idempotency-key-taken' } };
   const { resourceId: id } = result;
   if (result.kind === 'completed') return final(id, result.response, true);
+  if (result.kind === 'expired')
+    return { problem: { type: 'idempotency-key-expired', id, sagaStatus: result.status } };
 
   const pending = () =>
     saga.options.pending({ id, workflowId: request.workflowId, input: inputOf(id) });

@@ -24,7 +24,7 @@ export interface Submission<Input = unknown> extends KeyOwner, WaitOptions, Answ
 
 /** The response to send. Its body is text, so that a replay has the same bytes. */
 export interface Submitted extends StoredResponse {
-  /** The saga's id, unless the request was rejected. */
+  /** The saga's id. Of the rejections, only `idempotency-key-expired` has one. */
   readonly id?: string;
   /** Why the response is neither the saga's final one nor a 202. */
   readonly problem?: StartProblem['type'] | InvalidItems['code'] | 'overloaded';

@@ -1,0 +1,17 @@
+import { orderWorkflowId } from '../../src/orders/workflow-id.js';
+import { keyedRequestOf } from '../../src/saga/client/start/respond.js';
+import { anInput, anOrder, orderStore } from '../support/orders.js';
+import { A_BODY } from './stack.js';
+import type { ApiStack } from './stack.js';
+
+/** Stores another order and its record under a purged key, as an older API does. @returns the order's ID. */
+export async function storeSecondOrder({ database }: ApiStack, key: string): Promise<string> {
+  const tenant = 'tenant-a';
+  const request = { method: 'POST', route: '/orders', query: {}, body: A_BODY };
+  const order = anOrder({ tenant });
+  await orderStore(database.pool).restore(
+    { ...anInput(order), workflowId: orderWorkflowId(tenant, key) },
+    keyedRequestOf('order-', { tenant, key }, request),
+  );
+  return order.orderId;
+}
