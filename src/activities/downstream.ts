@@ -11,6 +11,7 @@ import { flawOfValue } from '../platform/downstream/details.js';
 import type { FlawOf } from '../platform/downstream/details.js';
 import {
   CONTRACT_FIELDS,
+  contradictionIn,
   factsOf,
   isAccepted,
   isApplied,
@@ -47,6 +48,8 @@ type SuccessCheck =
       readonly isDone: (body: Body) => boolean;
       /** What `isDone` checks, for the error message. */
       readonly needs?: string;
+      /** Whether a 201 that reports an error, a failure or a wait is an unknown outcome. */
+      readonly checksState?: boolean;
     }
   | {
       /** Why a 2xx is no success, or undefined if it is one. */
@@ -136,7 +139,7 @@ function flawOfSuccess(
   if ('flawOf' in call) return call.flawOf(response);
   const { status, body = {}, flaw } = response;
   if (!call.isDone(body)) return flaw ?? `it lacks ${call.needs ?? 'a field of the contract'}`;
-  if (isApplied(response, call)) return undefined;
+  if (isApplied(response, call)) return call.checksState ? contradictionIn(body) : undefined;
   if (status !== 200 && status !== 203) return flaw ?? 'a success has the status 200 or 201';
   return flaw ?? 'it does not name the key or the order, or reports another state than success';
 }

@@ -19,6 +19,7 @@ export function inventoryActivities(inventory: Service) {
         // The response may omit the key, but must not name another one.
         isDone: (body) => (body['reservationKey'] ?? key) === key,
         needs: 'the "reservationKey" of the call',
+        checksState: true,
         rejections: { 'out-of-stock': FAILURES.outOfStock },
       }),
 
@@ -36,6 +37,7 @@ export function inventoryActivities(inventory: Service) {
           isCompensation: true,
           isDone: (body) => (body['returnKey'] ?? key) === key,
           needs: 'the "returnKey" of the call',
+          checksState: true,
         });
       }
       return postCompensation(inventory, attempt, {

@@ -32,6 +32,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
         olderBody: description === undefined ? undefined : body,
         isDone: (result) => result['chargeKey'] === key && result['amount'] === amount,
         needs: 'the "chargeKey" and "amount" of the call',
+        checksState: true,
         isPending: (result) => hasPending && result['chargeKey'] === key,
         rejections: DECLINE,
       });
@@ -45,6 +46,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
         body: { orderId },
         isDone: (body) => body['chargeKey'] === chargeKey,
         needs: 'the "chargeKey" of the call',
+        checksState: true,
         rejections: DECLINE,
       }),
 
@@ -66,6 +68,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
         body: { orderId: refund.orderId, amount: refund.amountMinor },
         isDone: (body) => body['refundKey'] === refund.key && body['amount'] === refund.amountMinor,
         needs: 'the "refundKey" and "amount" of the call',
+        checksState: true,
         isPending: (body) => body['refundKey'] === refund.key,
         rejections: { 'refund-failed': FAILURES.refundFailed },
       }),

@@ -12,7 +12,6 @@ import { anOrder } from '../support/orders.js';
 
 const stepKey = 'ORD-1:own';
 const CALL = { key: stepKey, orderId: 'ORD-1', name: 'own' };
-const REJECT = /reports a failure\. To reject the order, return 422 order-rejected$/;
 
 describe('what a shop’s own service returns:', () => {
   let server: LocalServer;
@@ -57,124 +56,41 @@ describe('what a shop’s own service returns:', () => {
   }
 
   for (const fields of [
-    { status: 'declined' },
-    { state: 'DENIED' },
-    { outcome: 'failed' },
-    { status: false },
-    { status: 'cardDeclined' },
-    { status: 'NOT_APPROVED' },
-    { status: 'already_cancelled' },
-    { status: 'step-voided' },
-    { status: 'user_cancelled' },
-    { status: 'not_authorized' },
-    { status: 'not_ok' },
-    { status: 'not_yet_accepted' },
-    { status: 'not_awarded_error' },
-    { error: { code: 0, message: 'no' } },
-    { status: 'disapproved' },
-    { status: 'declined_free_trial' },
-    { status: 'out_of_stock' },
-    { status: ['declined'] },
-    { outcome: { type: 'declined' } },
-    { status: 422 },
-    { success: false },
-    { success: 0 },
-    { error: 'too risky' },
-    { status: 'ok', error: { code: 7 } },
+    { status: 'card_expired' },
+    { status: 'pending_review' },
+    { decision: 'deny' },
+    { status: 'passed' },
+    { success: true },
+    { error: null },
+    { code: 'too-risky' },
+    { 判定: '拒否' },
   ]) {
-    it(`${JSON.stringify(fields)} is no success`, async () => {
-      for (const status of [200, 201]) {
-        respondWith(status, { stepKey, ...fields });
-        assert.match(await call('check'), REJECT);
-        assert.match(await call('step'), REJECT);
+    it(`${JSON.stringify(fields)} is no success, and the error names the field`, async () => {
+      const expected = `it has "${Object.keys(fields).join()}", but a success has only "stepKey" and "details"`;
+      for (const status of [200, 201, 203]) {
+        respondWith(status, { stepKey, details: {}, ...fields });
+        for (const kind of ['check', 'step'] as const) {
+          const message = await call(kind);
+          assert.ok(message.includes(expected), message);
+        }
       }
     });
   }
 
-  for (const [passes, ...bodies] of [
-    [
-      'step 201',
-      ...[
-        'pending_review',
-        'PendingApproval',
-        'WAITING',
-        'awaiting-review',
-        'processing',
-        'queued',
-      ].map((status) => ({ status })),
-      ...['in_progress', 'In Review', 'underReview', 'ON-HOLD'].map((state) => ({ state })),
-      { outcome: { type: 'pending' } },
-      ...['not_awarded', 'not_eligible', 'NOT_PAID', 'not_yet_issued'].map((status) => ({
-        status,
-      })),
-      ...['NO_ERROR', 'OK', { code: 0, message: '', cause: { id: null } }].map((error) => ({
-        error,
-      })),
-    ],
-    [
-      'step 200, step 201',
-      { approved: false },
-      { allowed: false },
-      { passed: false },
-      { ok: false },
-    ],
-    [
-      'check 201, step 200, step 201',
-      { status: 'label_queued' },
-      { status: 'processing_done' },
-      { status: 'balance_too_low' },
-    ],
-    [
-      'check 200, check 201, step 200, step 201',
-      { approved: true },
-      { ok: null },
-      { decision: 'decline' },
-    ],
-  ] as const) {
-    for (const fields of bodies) {
-      it(`${JSON.stringify(fields)} is done only for: ${passes}`, async () => {
-        const done: string[] = [];
-        for (const kind of ['check', 'step'] as const) {
-          for (const status of [200, 201]) {
-            respondWith(status, { stepKey, ...fields });
-            if ((await call(kind)) === 'done') done.push(`${kind} ${status}`);
-          }
-        }
-
-        assert.equal(done.join(', '), passes);
-      });
-    }
-  }
-
   for (const [kind, status, fields, expected] of [
-    ['step', 200, { status: 'in_review' }, /Return 202 .* or 201 .* if the step is done/],
     ['check', 200, {}, /^done$/],
+    ['check', 201, { details: { decision: 'review' } }, /^done$/],
+    ['step', 200, { details: null }, /^done$/],
+    ['step', 201, { details: { status: 'pending' } }, /^done$/],
+    ['step', 203, {}, /^done$/],
     ['check', 200, { stepKey: 'ORD-2:own' }, /"stepKey" is not the Idempotency-Key/],
     ['step', 201, { stepKey: 'ORD-2:own' }, /"stepKey" is not the Idempotency-Key/],
-    ['check', 200, { status: 'passed' }, /^done$/],
-    ['check', 200, { outcome: 'Accepted', status: true }, /^done$/],
-    ['check', 200, { error: null, success: true }, /^done$/],
-    ['check', 200, { error: [] }, /^done$/],
-    ['check', 201, { status: 'scored' }, /^done$/],
-    ['check', 200, { status: 'review' }, /"status" is no clear pass/],
-    ['check', 201, { status: 'blocked' }, REJECT],
     ['check', 202, { status: 'pending' }, /cannot wait/],
-    ['step', 200, { status: 'issued' }, /^done$/],
-    ['step', 200, { status: 'no-error', currency: 'PTS', orderId: 17 }, /^done$/],
-    ['step', 201, { status: 'blocked' }, /^done$/],
-    ['step', 201, { status: 'subscription_cancelled' }, /^done$/],
-    ['step', 200, { outcome: 'couponVoided' }, /^done$/],
-    ['step', 201, { state: 'NO' }, /^done$/],
-    ['step', 201, { status: 'deny_list_updated' }, /^done$/],
-    ['step', 200, { status: 'seat_blocked' }, /^done$/],
-    ['step', 200, { status: 'not_required' }, /^done$/],
-    ['step', 200, { status: 'blocked' }, REJECT],
-    ['step', 201, { status: 'error_free' }, /^done$/],
-    ['check', 201, { status: 'without-error' }, /^done$/],
-    ['check', 201, { status: 'subscription_cancelled' }, REJECT],
-    ['step', 200, { state: 'compensated' }, REJECT],
-    ['step', 200, { status: 'pending' }, /waits with 202/],
-    ['step', 201, { status: 'pending' }, /waits with 202/],
+    ['step', 202, { status: 'queued' }, /waits with 202 and the status "pending"/],
+    ['check', 200, { decision: 'deny' }, /return 422 order-rejected$/],
+    ['step', 201, { status: 'pending' }, /To wait, return 202$/],
+    ['step', 201, { a: 1, b: 1, c: 1, d: 1, e: 1, f: 1, g: 1 }, /"d", "e" and 2 more, but/],
+    ['step', 201, { 'ada@shop.example\0': 1 }, /it has a field with an unusual name, but/],
   ] as const) {
     it(`a ${kind}’s ${status} ${JSON.stringify(fields)} is ${expected.source}`, async () => {
       respondWith(status, { stepKey, ...fields });

@@ -263,6 +263,36 @@ describe('step activities', () => {
     }
   });
 
+  for (const [fields, expected] of [
+    [{ status: 'failed' }, 'StepUnknown'],
+    [{ status: 'DECLINED' }, 'StepUnknown'],
+    [{ state: 'pending' }, 'StepUnknown'],
+    [{ success: false }, 'StepUnknown'],
+    [{ error: 'card_expired' }, 'StepUnknown'],
+    [{ error: { code: 7 } }, 'StepUnknown'],
+    [{ status: 'authorized' }, 'done'],
+    [{ state: 'held', success: true }, 'done'],
+    [{ error: null }, 'done'],
+    [{ error: [] }, 'done'],
+    [{ error: { code: 0, message: '' } }, 'done'],
+  ] as const) {
+    it(`takes a 201 of a bundled call with ${JSON.stringify(fields)} as ${expected}`, async () => {
+      const body = { ...DONE.body, refundKey: REFUND.key, ...fields };
+      respond = script({ status: 201, body });
+
+      for (const call of [
+        () => run('chargePayment', CHARGE),
+        () => run('chargePayment', { ...CHARGE, capture: 'manual' }),
+        () => run('capturePayment', REFUND),
+        () => run('refundAmount', { ...REFUND, amountMinor: 1_000 }),
+        () => run('reserveInventory', RESERVATION),
+        () => run('releaseInventory', { ...RESERVATION, reservationKey: RESERVATION.key }),
+      ]) {
+        assert.equal(await resultOf(call), expected, call.toString());
+      }
+    });
+  }
+
   it('accepts a 200 for a reservation only if it names the key or the order', async () => {
     for (const [scripted, expected] of [
       [{ status: 201 }, 'done'],
@@ -531,8 +561,14 @@ describe('step activities', () => {
   }
 
   function run(
-    name: 'chargePayment' | 'refundPayment' | 'reserveInventory',
-    input: typeof CHARGE | typeof REFUND | typeof RESERVATION,
+    name:
+      | 'chargePayment'
+      | 'capturePayment'
+      | 'refundPayment'
+      | 'refundAmount'
+      | 'reserveInventory'
+      | 'releaseInventory',
+    input: object,
     options: RunOptions = {},
   ): Promise<unknown> {
     const now = Date.now();

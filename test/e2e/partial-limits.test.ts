@@ -45,7 +45,7 @@ describe('a limit on some orders, with default settings', () => {
         return void response.writeHead(429).end();
       }
       const key = headers['idempotency-key'];
-      response.writeHead(201).end(JSON.stringify({ stepKey: key, reservationKey: key }));
+      response.writeHead(201).end(JSON.stringify({ stepKey: key }));
     });
     isLimited = () => false;
     stack = await startStack({

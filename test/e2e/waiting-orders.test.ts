@@ -341,7 +341,7 @@ describe('an order that waits', () => {
 
     await until(async () => {
       assert.equal((await read()).status, 'processing');
-      return /Return 202/.test((await stepOf('custom#points')).lastError ?? '');
+      return /it has "status"/.test((await stepOf('custom#points')).lastError ?? '');
     });
     await decide('rejects');
     assert.deepEqual([await ended(stack, id), stripe.moneyOf(id).charged], ['cancelled', 0]);

@@ -22,6 +22,8 @@ export interface Contract {
     readonly needsKey: boolean;
     /** The request fields that the response must repeat. The worker rejects a response in which they differ. */
     readonly echoedFields: readonly string[];
+    /** Whether the worker rejects a 201 that reports an error, a failure or a wait. */
+    readonly checksState?: boolean;
   };
   readonly compensation: {
     readonly path: string;
@@ -66,6 +68,7 @@ export const CONTRACTS = {
       rejectionProblem: 'payment-declined',
       needsKey: true,
       echoedFields: ['amount'],
+      checksState: true,
     },
     compensation: {
       path: '/refunds',
@@ -82,6 +85,7 @@ export const CONTRACTS = {
       rejectionProblem: 'out-of-stock',
       needsKey: false,
       echoedFields: [],
+      checksState: true,
     },
     compensation: {
       path: '/releases',

@@ -4,6 +4,7 @@ import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Contract } from './contract.js';
 import { NO_LEDGER, textOf } from './run-checks.js';
+import { assertConsistent } from './service.js';
 import type { ServiceUnderCheck, TestOrder } from './service.js';
 
 export type Calls = ReturnType<typeof paymentCalls>;
@@ -62,6 +63,7 @@ export function assertFields(response: ServiceResponse, status: number, fields: 
   for (const [name, value] of Object.entries(fields)) {
     assert.equal(response.body?.[name], value, message);
   }
+  if (status === 201) assertConsistent(response);
 }
 
 export function assertOutcome(response: ServiceResponse, outcome: string): void {

@@ -195,6 +195,7 @@ function contractOf(options: ConformanceOptions, defaults: Contract | undefined)
       rejectionProblem: step?.rejectionProblem,
       needsKey: step?.needsKey ?? true,
       echoedFields: step?.echoedFields ?? [],
+      checksState: step?.checksState ?? false,
     },
     compensation: {
       path: required('--undo-path', options.undoPath ?? compensation?.path),

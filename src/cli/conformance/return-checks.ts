@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { areSameUnits, totalUnits, unitsInWords } from '../../domain/items.js';
 import type { OrderItem } from '../../domain/order.js';
-import { isApplied, isDefiniteError } from '../../platform/downstream/meaning.js';
+import { isDefiniteError } from '../../platform/downstream/meaning.js';
 import type { Body } from '../../platform/downstream/response.js';
 import { assertReused, CONCURRENCY } from './checks.js';
 import type { Contract } from './contract.js';
 import { assertOutcome } from './payment-calls.js';
 import { checksOn, NO_LEDGER, textOf } from './run-checks.js';
 import type { Check } from './run-checks.js';
+import { stepResponseOf } from './service.js';
 import type { ServiceUnderCheck, StepResponse, TestOrder } from './service.js';
 
 /** Each check reserves this many units of the contract's first SKU. */
@@ -76,7 +77,7 @@ export function returnChecks(service: ServiceUnderCheck, { step }: Contract): Ch
     const call = { path, key: `${orderId}:${name}:restock`, body: { orderId, items } };
     const response = await service.call({ method: 'POST', ...call });
     const isOwn = (response.body?.['returnKey'] ?? call.key) === call.key;
-    return { ...response, isApplied: isOwn && isApplied(response, call) };
+    return isOwn ? stepResponseOf(response, call, step) : { ...response, isApplied: false };
   }
 
   function oneByOne(order: TestOrder, length: number): Promise<StepResponse>[] {

@@ -1,7 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callService } from '../../platform/downstream/client.js';
 import type { ServiceCall } from '../../platform/downstream/client.js';
-import { isApplied, isDefiniteError, summaryOf } from '../../platform/downstream/meaning.js';
+import {
+  contradictionIn,
+  isApplied,
+  isDefiniteError,
+  summaryOf,
+} from '../../platform/downstream/meaning.js';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
 import type { Service } from '../../platform/downstream/service.js';
 import type { Contract } from './contract.js';
@@ -25,6 +30,23 @@ export interface StepResponse extends ServiceResponse {
   readonly isApplied: boolean;
 }
 
+/** Reads a forward call's response as the worker does. @throws Error for a success that contradicts itself. */
+export function stepResponseOf(
+  response: ServiceResponse,
+  call: { readonly key: string; readonly body: Body },
+  { checksState }: Contract['step'],
+): StepResponse {
+  if (!isApplied(response, call)) return { ...response, isApplied: false };
+  if (checksState) assertConsistent(response);
+  return { ...response, isApplied: true };
+}
+
+export function assertConsistent({ status, body = {} }: ServiceResponse): void {
+  const flaw = contradictionIn(body);
+  if (flaw !== undefined)
+    throw new Error(`its ${status} does not confirm the call, because ${flaw}`);
+}
+
 export type ServiceUnderCheck = ReturnType<typeof createCaller>;
 
 /**
@@ -46,7 +68,7 @@ export function createCaller(service: Service, contract: Contract, patienceMs: n
     ): Promise<StepResponse> {
       const call = { path: step.path, key, body: { orderId, ...step.body, ...overrides } };
       const response = await untilDefinite({ method: 'POST', ...call }, timeoutMs);
-      return { ...response, isApplied: isApplied(response, call) };
+      return stepResponseOf(response, call, step);
     },
     compensate({ compensationKey: key, orderId, key: stepKey }: TestOrder, timeoutMs?: number) {
       const body = { orderId, [compensation.keyField]: stepKey };

@@ -13,7 +13,7 @@ import type { ServiceUnderCheck, TestOrder } from './service.js';
 export const ORDER_VARIANTS: readonly Body[] = [{}, { reference: null, metadata: {} }];
 
 const NO_REJECTION =
-  'the service has rejected no order in this run. A rejection that it sends with 200 or 201 can confirm the order, so test one with --refused-body';
+  'the service has rejected no order in this run. Test one with --refused-body, to see that it returns 422 order-rejected';
 
 /** Marks the clause about rejections as not tried, with a warning unless another clause has seen one. */
 export const withoutRefusedBody = (refusal: Check, hasRejected = (): boolean => false): Check => ({

@@ -4,7 +4,7 @@ import { isDefiniteProblem, isDefiniteStatus } from '../../domain/rejections.js'
 import type { Body, ServiceResponse } from './response.js';
 
 /** Values of a `status` or `state` field that agree with a success. */
-export const SUCCESS =
+const SUCCESS =
   /^(?:already[-_])?(?:ok|success(?:ful)?|succeeded|done|completed?|confirmed|created|approved|charged|captured|paid|settled|reserved|20[01])$/i;
 
 /**
@@ -31,6 +31,24 @@ export function isApplied(
     body['success'] !== false
   );
 }
+
+/** Values of a `status` or `state` field that contradict a 201. */
+const NOT_APPLIED = /^(?:failed|declined|pending)$/;
+
+/**
+ * Why a success of the payment or the inventory service contradicts itself, or undefined if it does not. Some
+ * frameworks return 201 for every POST, whatever the handler has decided.
+ */
+export function contradictionIn(body: Body): string | undefined {
+  if (!isEmpty(body['error'])) return 'it has an "error"';
+  if (body['success'] === false) return 'its "success" is false';
+  const name = ['status', 'state'].find((one) => NOT_APPLIED.test(textOf(body[one])));
+  return name && `its "${name}" is ${textOf(body[name])}`;
+}
+
+/** PHP sends `[]` in place of no error, and Go `{ code: 0, message: "" }`. */
+const isEmpty = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null ? Object.values(value).every(isEmpty) : !value;
 
 const textOf = (value: unknown): string =>
   typeof value === 'string' ? value.toLowerCase() : JSON.stringify(value ?? null);

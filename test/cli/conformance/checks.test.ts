@@ -65,6 +65,29 @@ describe('conformance', () => {
     });
   }
 
+  for (const [name, build] of [
+    ['payment', buildPaymentApp],
+    ['inventory', buildInventoryApp],
+  ] as const) {
+    it(`names the field that contradicts a 201 of the ${name} service`, async () => {
+      const service = await startService(name, (deps) =>
+        build(deps).addHook('onSend', (_request, { statusCode }, body: string) =>
+          Promise.resolve(statusCode === 201 ? body.replace('{', '{"state":"pending",') : body),
+        ),
+      );
+      try {
+        if (name === 'inventory') await service.send('PUT', '/stock/DEFAULT', { onHand: 100 });
+
+        const [finding] = await findingsOf(service.port, CONTRACTS[name], ['step']);
+
+        assert.equal(finding!.isKept, false);
+        assert.match(finding!.seen!, /its "state" is pending/);
+      } finally {
+        await service.stop();
+      }
+    });
+  }
+
   for (const [flaw, broken] of [
     [undefined, []],
     ['forgets keys', ['repeat', 'race', 'other-body']],

@@ -48,7 +48,7 @@ describe('conformance of a shop’s checks and steps:', () => {
     ['custom', ['waits', 'requires a user'], 'restore'],
     ['custom', ['ignores compensations'], 'after-undo'],
     ['custom', ['waits', 'ignores compensations'], 'pending-void'],
-    ['custom', ['has a status of its own'], undefined],
+    ['custom', ['has a status of its own'], 'step'],
     ['custom', ['lets its framework check the key'], undefined],
     ['custom', ['needs no key'], 'key-required'],
     ['check', ['declines with 201'], 'step'],
@@ -77,6 +77,13 @@ describe('conformance of a shop’s checks and steps:', () => {
       assert.match(out, /^- +refusal .*\n +not checked: it needs a --refused-body$/m);
       assert.match(out, /warning: the worker drops these details/);
       assert.equal(out.match(/no ledger/g)?.length, kind === 'custom' ? 1 : undefined);
+    });
+
+    it(`${kind} names a field that a success must not have`, async () => {
+      const { exitCode, out } = await run(kind, ['has a status of its own']);
+
+      assert.equal(exitCode, 1);
+      assert.match(out, /it has "status", but a success has only/);
     });
 
     it(`${kind} warns unless it has seen a rejection`, async () => {
