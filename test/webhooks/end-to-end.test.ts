@@ -61,6 +61,44 @@ describe('webhooks, on the servers of npm start,', () => {
     assert.deepEqual(await deliveriesOf(other.json['orderId'], 'other-token'), []);
   });
 
+  for (const [body, type, statuses] of [
+    [ORDER, 'order.confirmed', ['processing', 'confirmed']],
+    [SOLD_OUT, 'order.cancelled', ['compensating', 'cancelled']],
+    [
+      { ...ORDER, paymentMethod: 'pm_requires_action' },
+      'order.requires_action',
+      ['processing', 'processing'],
+    ],
+  ] as const) {
+    it(`make an order wait while its ${type} cannot be written`, async () => {
+      const { received, secret } = await subscribe();
+      const sql = (text: string) => stack.ordersPool.query(text);
+      const statusOf = async (id: string) => (await stack.get(`/orders/${id}`)).json['status'];
+      await sql('alter table webhook_events add constraint broken check (false) not valid');
+      let orderId: string;
+
+      try {
+        const { json } = await stack.post(body, { headers: { prefer: 'respond-async, wait=0' } });
+        orderId = String(json['orderId']);
+        const handle = stack.temporal.workflow.getHandle(String(json['sagaId']));
+        await until(async () => {
+          const { raw } = await handle.describe();
+          return (raw.pendingActivities ?? []).some(
+            ({ attempt, lastFailure }) => attempt! > 2 && lastFailure?.message?.includes('broken'),
+          );
+        });
+        assert.equal(await statusOf(orderId), statuses[0]);
+      } finally {
+        await sql('alter table webhook_events drop constraint broken');
+      }
+
+      await until(() => received.length > 0);
+      const event = verify(secret, received[0]!);
+      assert.deepEqual([event.type, event.data['orderId']], [type, orderId]);
+      assert.equal(await statusOf(orderId), statuses[1]);
+    });
+  }
+
   it('follow an order from its pending payment to its refund', async () => {
     const { received, secret } = await subscribe();
     const event = async (index: number) => {

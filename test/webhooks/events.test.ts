@@ -164,17 +164,49 @@ describe('webhooks in Postgres:', () => {
       assert.equal(after?.eventId, before?.eventId);
     });
 
-    it('that cannot be written does not fail the order', async () => {
+    it('that cannot be written fails its change too', async () => {
       await subscribe();
-      await query('alter table webhook_deliveries add constraint broken check (false)');
+      const [open, confirmed] = [await order(OPEN), await order()];
+      await query('alter table webhook_deliveries add constraint broken check (false) not valid');
 
-      const orderId = await order().finally(() =>
-        query('alter table webhook_deliveries drop constraint broken'),
-      );
+      try {
+        await assert.rejects(update(open, `status = 'confirmed', decision = 'keep'`), /broken/);
+        for (const status of ['confirmed', 'needs_attention']) {
+          const decision = status === 'confirmed' ? 'keep' : null;
+          await assert.rejects(
+            insertRefund(database.pool, tenant, confirmed, { status, decision }),
+            /broken/,
+          );
+        }
+      } finally {
+        await query('alter table webhook_deliveries drop constraint broken');
+      }
 
-      assert.deepEqual(await query('select status from orders where order_id = $1', [orderId]), [
-        { status: 'confirmed' },
-      ]);
+      await update(open, `status = 'confirmed', decision = 'keep'`);
+      assert.deepEqual(await typesOf(open), ['order.confirmed']);
+    });
+
+    it('is written whatever its order contains', async () => {
+      await subscribe();
+      const text = '\\u0000 \\ud800 "\'$1 %s \u0001\u2028\uffff😀';
+      const deep: unknown = JSON.parse(`${'['.repeat(1_000)}1e-320${']'.repeat(1_000)}`);
+
+      const orderId = await order({
+        reference: text,
+        description: text,
+        metadata: { [text]: text.repeat(50_000) },
+        amount_minor_64: Number.MAX_SAFE_INTEGER,
+        steps: [{ name: 'custom#points', lastError: text, details: { details: { deep } } }],
+      });
+
+      assert.deepEqual(await typesOf(orderId), ['order.confirmed']);
+    });
+
+    it('copies no column of the type json, which can hold text that jsonb rejects', async () => {
+      const sql = `select column_name from information_schema.columns
+        where table_name in ('orders', 'order_refunds', 'order_payments') and udt_name in ('json', '_json')`;
+
+      assert.deepEqual(await query(sql), []);
     });
 
     it('shows the order as it was, in the same bytes for every endpoint', async () => {
