@@ -11,11 +11,11 @@ groups:
           runbook: docs/operations.md#orderneedsperson
 
       - alert: RefundNeedsOperator
-        expr: max(order_saga_orders_needing_attention{attention="refund-stuck"}) > 0
+        expr: sum(max by (attention) (order_saga_orders_needing_attention{attention=~"refund-stuck|refund-returned"})) > 0
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} orders need an operator: a refund or its restock is stuck.'
+          summary: '{{ $value }} orders need an operator: a refund or its restock is stuck, or a bank has returned a refund.'
           runbook: docs/operations.md#refundneedsoperator
 
       - alert: MoneyKept

@@ -6,6 +6,7 @@ import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
 import { reportsRejection } from '../domain/rejections.js';
+import type { ReturnedRefund } from '../domain/returned-refunds.js';
 import type { OrderDocument } from '../orders/documents.js';
 import type { StepRecord } from '../saga/model/index.js';
 import { shopNameOf } from './order.js';
@@ -15,6 +16,7 @@ const ATTENTION_LABELS: Readonly<Record<string, string>> = {
   'refund-stuck': 'Refund stuck',
   overdue: 'Overdue',
   'money-kept': 'Money kept',
+  'refund-returned': 'Refund returned',
 } satisfies Record<Attention, string>;
 
 /** A newer API may send a value that this release does not know. */
@@ -74,10 +76,22 @@ export function disputeAdvice(
     : 'The dispute is closed, and the payment can be refunded.';
 }
 
+export const returnedAdvice = (
+  { providerRefundId, amount, reason }: ReturnedRefund,
+  currency: string,
+): string =>
+  `The refund ${providerRefundId} of ${formatMoney(amount, currency)} has come back from the customer's bank (${reason}). Open it at the provider, which may need new bank details from the customer. Do not pay it by other means unless it fails.`;
+
 /** What to do about the provider's state of an order's money. */
-export const moneyAdvice = ({ amountKept, currency, dispute }: OrderMoney): readonly string[] => [
+export const moneyAdvice = ({
+  amountKept,
+  currency,
+  dispute,
+  returnedRefunds = [],
+}: OrderMoney): readonly string[] => [
   ...(amountKept ? [keptAdvice(amountKept, currency)] : []),
   ...(dispute ? [disputeAdvice(dispute, currency)] : []),
+  ...returnedRefunds.map((one) => returnedAdvice(one, currency)),
 ];
 
 /** What to do about a stuck compensation whose payment is captured or disputed only in part. Undefined for any other. */
@@ -94,9 +108,9 @@ export function partialPaymentAdvice(
     dispute,
   } = order;
   if (name !== 'payment') return undefined;
-  if (amountCaptured)
+  if (amountCaptured && !dispute && amountRefunded + amountPending === 0)
     return partialCaptureAdvice({ amountCharged: amountCaptured, currency }, false);
-  const rest = amount - amountRefunded - amountDisputed(dispute);
+  const rest = (amountCaptured ?? amount) - amountRefunded - amountDisputed(dispute);
   if (!rulesOutRefunds(dispute) || rest <= 0 || amountPending > 0) return undefined;
   return `The dispute rules out a refund, but leaves ${formatMoney(rest, currency)} owed. To return that, first resolve the payment as paid outside the provider.`;
 }

@@ -42,7 +42,7 @@ export const hasResolve = (step: StepDocument): boolean => resolvesOf(step).leng
 
 /** @returns undefined if no operator has taken the compensation over, or if only `keptAdvice` applies. */
 export function compensationInstruction(step: StepDocument, facts: OrderFacts): string | undefined {
-  const { amountCaptured: amountCharged, amountKept, currency } = facts.order;
+  const { amountKept } = facts.order;
   const state = step.compensationState;
   if (state !== 'resolved' && !hasResolve(step)) return undefined;
   if (state !== 'resolved' && state !== 'done') return WAIT;
@@ -51,7 +51,6 @@ export function compensationInstruction(step: StepDocument, facts: OrderFacts): 
     if (amountKept) return undefined;
     return step.compensationOutcome === 'voided' ? 'Pay nothing: nothing was charged.' : REFUNDED;
   }
-  if (amountCharged) return partialCaptureAdvice({ amountCharged, currency }, true);
   return paymentInstruction(step, facts);
 }
 
@@ -63,14 +62,18 @@ function paymentInstruction(
   // These, and the money that is kept, have instructions of their own.
   const ofRefunds = totalOf(refunds.filter(isLeftToOperator));
   const returned = amountRefunded + amountPending + amountDisputed(dispute);
-  const owed = order.amount - returned - ofRefunds - amountKept;
+  const { amountCaptured: amountCharged, currency } = order;
+  const isPaidOutside = resolvesOf(step).some(({ paidOutside }) => paidOutside);
+  if (amountCharged && !isPaidOutside && returned + amountKept + amountSettled === 0)
+    return partialCaptureAdvice({ amountCharged, currency }, true);
+  const owed = (amountCharged ?? order.amount) - returned - ofRefunds - amountKept;
   if (owed <= 0) {
     if (amountKept > 0) return undefined;
     if (rulesOutRefunds(dispute)) return DISPUTED;
     if (amountPending > 0) return PENDING;
     return ofRefunds > 0 ? 'Pay nothing for this step: a later refund covers it.' : REFUNDED;
   }
-  const amount = formatMoney(owed, order.currency);
+  const amount = formatMoney(owed, currency);
   // Only money that the provider has reported can be settled.
   const isSettled = amountSettled > ofRefunds;
   if (!isSettled && !isKnownCharged(order.steps))

@@ -80,8 +80,8 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
     <>
       <h1>Needs an operator</h1>
       <p class="quiet">
-        Orders that are overdue, keep a customer's money, or have a stuck compensation or refund,
-        oldest first. Open one to see what to do.
+        Orders that are overdue, keep a customer's money, have a returned refund, or have a stuck
+        compensation or refund, oldest first. Open one to see what to do.
       </p>
       <Failure text={failure} />
       {data?.cases.length === 0 && failure === '' && (

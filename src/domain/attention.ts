@@ -4,5 +4,6 @@ export const ATTENTION_VALUES = [
   'refund-stuck',
   'overdue',
   'money-kept',
+  'refund-returned',
 ] as const;
 export type Attention = (typeof ATTENTION_VALUES)[number];

@@ -1,6 +1,8 @@
 /** What is stored about an order's money. `moneyOf` derives the amounts. resolve-covers.ts has the terms. */
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
+import { withKnownFacts } from './known-facts.js';
 import type { Order } from './order.js';
+import type { PartialCapture } from './partial-capture.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
@@ -34,6 +36,7 @@ export interface OrderFacts {
   readonly status: SagaStatus;
   readonly steps: readonly StepRecord[] | null;
   readonly settledRefunds?: readonly SettledRefund[];
+  readonly partialCapture?: PartialCapture | undefined;
 }
 
 /** A refund that was requested through the API. */
@@ -55,7 +58,8 @@ const CLOCK_SKEW_MS = 60_000;
 
 /** Adds a read to what is stored. An older view changes nothing, except for what the time of its read proves. */
 export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date): PaymentRecord {
-  const view = stored && stored.view.version > read.view.version ? stored.view : read.view;
+  const isOlder = stored !== null && stored.view.version > read.view.version;
+  const view = isOlder ? stored.view : withKnownFacts(read.view, stored?.view);
   const shown = [
     ...(view.amountCharged > 0 ? ['charge'] : []),
     ...view.providerRefunds.flatMap(({ id, status }) => [id, `${id}:${status}`]),
@@ -76,6 +80,16 @@ export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date
 export const hasCompensationEnded = (order: OrderFacts): boolean =>
   order.status === 'cancelled' ||
   ['done', 'resolved'].includes(paymentStepOf(order)?.compensationState ?? 'none');
+
+/** What staff have captured in place of the whole hold. A failed call reports that, or the view of an unconfirmed order. */
+export function amountCapturedOf(
+  { input, status, partialCapture }: OrderFacts,
+  record: PaymentRecord | null,
+): number | undefined {
+  const charged = record?.view.amountCharged ?? 0;
+  const isPart = status !== 'confirmed' && charged > 0 && charged < input.amountMinor;
+  return partialCapture?.amountCharged ?? (isPart ? charged : undefined);
+}
 
 export const paymentStepOf = ({ steps }: Pick<OrderFacts, 'steps'>): StepRecord | undefined =>
   steps?.find(({ name }) => name === 'payment');

@@ -7,6 +7,7 @@ import type { Order } from './order.js';
 import type { OrderDispute } from './payment-contract.js';
 import { isStuck, refundTotals } from './refund-totals.js';
 import type { Call, RefundedOrder, RefundMoney } from './refund-totals.js';
+import type { ReturnedRefund } from './returned-refunds.js';
 
 interface Step extends Call, Pick<StepRecord, 'compensationState'> {
   /** `refunded` or `voided`. Some stored orders do not have it. */
@@ -19,6 +20,7 @@ export interface OrderMoney extends RefundedOrder {
   readonly amountKept?: number;
   readonly amountSettled?: number;
   readonly amountCaptured?: number | undefined;
+  readonly returnedRefunds?: readonly ReturnedRefund[];
   readonly currency: string;
   readonly steps: readonly Step[];
 }
@@ -34,13 +36,19 @@ const UNKNOWN = 'outcome unknown: check the provider';
  * @param refunds the order's refunds. They say why money is pending, and whether its outcome is unknown.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
-  const { status, dispute, currency } = order;
+  const { status, dispute, currency, returnedRefunds = [] } = order;
+  const charged = { ...order, amount: order.amountCaptured ?? order.amount };
   const statement =
     status === 'confirmed'
       ? confirmedStatement(order, refunds)
-      : (partialStatement(order) ?? mirroredStatement(order, refunds) ?? stepStatement(order));
-  if (!dispute) return statement;
-  return `${statement}, dispute of ${formatMoney(dispute.amount, currency)} (${dispute.status})`;
+      : (mirroredStatement(charged, refunds) ?? partialStatement(order) ?? stepStatement(charged));
+  return [
+    statement,
+    ...returnedRefunds.map(
+      ({ amount, reason }) => `refund of ${formatMoney(amount, currency)} returned (${reason})`,
+    ),
+    ...(dispute ? [`dispute of ${formatMoney(dispute.amount, currency)} (${dispute.status})`] : []),
+  ].join(', ');
 }
 
 /** Why money that an operator returns by other means could reach the customer twice. Undefined if there is no sign. */
@@ -58,10 +66,7 @@ export function paymentWarning(
     : undefined;
 }
 
-/**
- * Says where the money is if staff have captured a part of the hold. No later change at the provider reaches such an
- * order.
- */
+/** Says where the money is if staff have captured a part of the hold, and the order has seen none of it go back. */
 function partialStatement(order: OrderMoney): string | undefined {
   const { steps, amount, amountCaptured, currency } = order;
   const state = steps.find(({ name }) => name === 'payment')?.compensationState;

@@ -3,7 +3,15 @@
  * resolve-covers.ts defines the terms.
  */
 import { amountDisputed } from './dispute.js';
-import { isEnded, isLive, paymentStepOf, refundUnder, resolveOf, totalOf } from './money-facts.js';
+import {
+  amountCapturedOf,
+  isEnded,
+  isLive,
+  paymentStepOf,
+  refundUnder,
+  resolveOf,
+  totalOf,
+} from './money-facts.js';
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
 import { isCompensationRejected, withRejection } from './outdated-view.js';
@@ -82,7 +90,8 @@ export function moneyOf(
     );
     return { ...NOTHING, ...facts, amountRefunded, amountPending, remainder };
   }
-  if (isRefundedSince(order, record)) return { ...NOTHING, ...facts, amountRefunded: amountMinor };
+  if (isRefundedSince(order, record))
+    return { ...NOTHING, ...facts, amountRefunded: amountCapturedOf(order, record) ?? amountMinor };
 
   const held = (record?.view.amountCharged ?? 0) - othersPaid - othersPending;
   const due = record?.followsCompensation ? dueOf(order, record, held, facts) : 0;

@@ -22,6 +22,8 @@ export const RefundSchema = Type.Object({
   amount: Amount,
   status: Type.Enum(REFUND_STATUSES),
   pendingReason: TextOrNull,
+  /** Why a refund that had succeeded is open again, as after the bank has returned it. Its status stays. */
+  returnedReason: Type.Optional(TextOrNull),
   failureCode: TextOrNull,
   createdAt: Time,
 });

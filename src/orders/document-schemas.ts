@@ -150,7 +150,7 @@ export const OrderSchema = Type.Object({
     Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
     {
       description:
-        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, and `money-kept` that the provider holds the money of a cancelled order. Later releases may add values.',
+        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, `money-kept` that the provider holds the money of a cancelled order, and `refund-returned` that it has `returnedRefunds`. Later releases may add values.',
     },
   ),
   workflowError: Type.Optional(
@@ -181,7 +181,20 @@ export const OrderSchema = Type.Object({
     'What operators have resolved of the money that a cancelled order kept.',
   ),
   amountCaptured: amountIfAny(
-    'What staff have captured at the provider in place of the whole hold. The order cannot follow or refund it.',
+    'What staff have captured at the provider in place of the whole hold.',
+  ),
+  returnedRefunds: Type.Optional(
+    Type.Array(
+      Type.Object({
+        providerRefundId: Type.String(),
+        amount: Type.Integer(),
+        reason: Type.String({ description: 'The provider’s reason, such as `requires_action`.' }),
+      }),
+      {
+        description:
+          'The refunds that the customer’s bank has returned after their success. Each counts as refunded, and is listed until it succeeds again or fails. Absent if there is none.',
+      },
+    ),
   ),
   hasUnpaidResolve: Type.Optional(
     Type.Boolean({

@@ -1,8 +1,10 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
+import { amountCapturedOf } from '../domain/money-facts.js';
 import type { Settlement } from '../domain/money-facts.js';
 import { compensationOutcomeOf } from '../domain/money-statement.js';
 import { isPaidOutside, termsOf } from '../domain/resolve-terms.js';
+import { returnedRefundsIn } from '../domain/returned-refunds.js';
 import { isWaiting } from '../saga/model/index.js';
 import type { Intervention, StepRecord } from '../saga/model/index.js';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
@@ -29,6 +31,8 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const steps = notedStepsOf(row);
   const details = detailsOf(steps);
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
+  const amountCaptured = amountCapturedOf(row, row.payment);
+  const returnedRefunds = returnedRefundsIn(row.payment?.view);
   const workflowError = workflowErrorOf(row);
   return {
     orderId: order.orderId,
@@ -46,7 +50,8 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     ...(amountPending > 0 && { amountPending }),
     ...(amountKept > 0 && { amountKept }),
     ...(amountSettled > 0 && { amountSettled }),
-    ...(row.partialCapture && { amountCaptured: row.partialCapture.amountCharged }),
+    ...(amountCaptured !== undefined && { amountCaptured }),
+    ...(returnedRefunds.length > 0 && { returnedRefunds }),
     ...(row.unpaidResolves.length > 0 && { hasUnpaidResolve: true }),
     dispute,
     currency: order.currency,

@@ -342,3 +342,23 @@ describe('the audit of a resolved refund of 200 beside a paid one of 300, by a l
     });
   }
 });
+
+describe('a partial capture that the payment service has refunded', () => {
+  const refunding = (amount: number): readonly string[] => {
+    const evidence = manual(
+      SOLD_OUT,
+      ['done', 'refused', 'pending'],
+      [HOLD, { ...CHARGE, amount: 400 }, { ...REFUND, amount }],
+    );
+    const partialCapture = { amountCharged: 400, currency };
+    return contradictionsIn({ ...evidence, order: { ...evidence.order, partialCapture } });
+  };
+
+  it('agrees with a ledger that has the captured amount', () => {
+    assert.deepEqual(refunding(400), []);
+  });
+
+  it('contradicts a ledger that has refunded less', () => {
+    assert.match(refunding(300).join(), /only 300 of 400 was refunded/);
+  });
+});

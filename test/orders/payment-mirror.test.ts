@@ -126,6 +126,73 @@ describe('the payment mirror of an order of ¥1,000', () => {
   );
   after(() => database.drop());
 
+  it('keeps the last status of a dispute that the service no longer reports', async () => {
+    const id = await order(cancelled({ compensationState: 'resolved' }));
+    await show(id, [], { dispute: dispute('needs_response') });
+
+    await show(id, []);
+
+    assert.equal((await read(id)).dispute?.status, 'needs_response');
+    await show(id, [], { dispute: dispute('won') });
+    assert.equal((await read(id)).dispute?.status, 'won');
+  });
+
+  for (const [how, change] of [
+    ['a returnedReason', { returnedReason: 'requires_action' }],
+    ['the status pending', { status: 'pending', pendingReason: 'requires_action' }],
+  ] as const) {
+    for (const [kind, columns, isCompensation] of [
+      ['a dashboard refund', {}, false],
+      ['a compensation', cancelled(REFUNDED), true],
+    ] as const) {
+      it(`needs an operator each time that ${kind} has ${how} after its success`, async () => {
+        const id = await order(columns);
+        const paid = reported(1_000, { isCompensation });
+        await show(id, [paid]);
+
+        for (const count of [1, 2]) {
+          await show(id, [{ ...paid, ...change }]);
+          await show(id, [{ ...paid, ...change }]);
+          const { attention, amountRefunded, statement } = await read(id);
+          assert.deepEqual(
+            [attention, amountRefunded, statement],
+            [
+              ['refund-returned'],
+              1_000,
+              'Refunded ¥1,000, refund of ¥1,000 returned (requires_action)',
+            ],
+          );
+          assert.equal((await events('order.needs_attention')).length, count);
+
+          await show(id, [paid]);
+          assert.deepEqual((await read(id)).attention, []);
+        }
+        assert.equal((await events('refund.succeeded')).length, isCompensation ? 0 : 1);
+      });
+    }
+  }
+
+  for (const source of ['a failed call', 'an earlier view', 'a later view']) {
+    it(`shows a partial capture as refunded with its own amount, from ${source}`, async () => {
+      const id = await order(cancelled({ compensationState: 'running' }, 'compensating'));
+      const part = { amountCharged: 400 };
+      if (source === 'a failed call')
+        await mirror.store.savePartialCapture(id, { ...part, currency: 'JPY' });
+      if (source === 'an earlier view') await show(id, [], part);
+
+      await update(
+        'orders',
+        `status = 'cancelled', steps = $1`,
+        JSON.stringify(cancelled(REFUNDED).steps),
+      );
+      if (source === 'a later view')
+        await show(id, [reported(400, { isCompensation: true })], part);
+
+      const { amountCaptured, amountRefunded, statement } = await read(id);
+      assert.deepEqual([amountCaptured, amountRefunded, statement], [400, 400, 'Refunded ¥400']);
+    });
+  }
+
   it('counts an outside refund beside its own, and reports each change once', async () => {
     const id = await order();
     const own = reported(300, { refundKey: `${await refund(id, refundIn('done'))}:refund` });

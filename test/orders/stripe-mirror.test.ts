@@ -177,6 +177,39 @@ describe('an order whose money changes at Stripe', () => {
     await assertExplained(id);
   });
 
+  it('needs an operator while Stripe asks for action on a refund that had succeeded', async () => {
+    const id = await place(IN_STOCK);
+    await refund(id, { amount: 1_000 });
+    const before = await refundsOf(id);
+    const made = stripe.account.refunds().find((one) => one.id === lastRefundOf(id))!;
+
+    Object.assign(made, { status: 'requires_action' });
+    // The read of `explain` shows the change to the payment service, whose feed then lists it.
+    await cli('explain', id);
+
+    const { attention, amountRefunded, returnedRefunds } = await eventOf(
+      id,
+      'order.needs_attention',
+    );
+    assert.deepEqual(
+      [attention, amountRefunded, returnedRefunds],
+      [
+        ['refund-returned'],
+        1_000,
+        [{ providerRefundId: made.id, amount: 1_000, reason: 'requires_action' }],
+      ],
+    );
+    assert.deepEqual((await read(id)).returnedRefunds, returnedRefunds);
+    assert.deepEqual(await refundsOf(id), before);
+    assert.match((await cli('list', '--operator')).out, new RegExp(`${id}.*refund-returned`));
+    assert.match((await cli('status', id)).out, /has come back .*\(requires_action\)/);
+    await assertExplained(id);
+
+    stripe.account.settleRefund(made.id, 'failed');
+
+    await untilOrder(id, (order) => order.attention.length === 0 && order.amountRefunded === 0);
+  });
+
   for (const [how, options] of [
     ['a snapshot event', {}],
     ['a thin event', { isThin: () => true }],

@@ -47,7 +47,7 @@ describe('the adapter, with a provider that would refund a disputed payment,', (
 
   for (const [before, type, failureCode, after] of [
     ['needs_response', 'refund-needs-operator', 'charge_disputed', 'won'],
-    ['under_review', 'refund-needs-operator', 'charge_disputed', 'hidden'],
+    ['under_review', 'refund-needs-operator', 'charge_disputed', 'won'],
     ['lost', 'refund-needs-operator', 'charge_disputed', 'won'],
     ['down', 'provider-unavailable', undefined, 'warning_needs_response'],
   ] as const) {
@@ -64,17 +64,20 @@ describe('the adapter, with a provider that would refund a disputed payment,', (
     });
   }
 
-  it('refunds no lost dispute, even if the provider no longer lists it', async () => {
-    status = 'lost';
-    await compensate();
+  for (const last of ['needs_response', 'under_review', 'lost']) {
+    it(`refunds nothing if a dispute was ${last} when the provider stopped listing it`, async () => {
+      status = last;
+      await compensate();
 
-    status = 'hidden';
+      status = 'hidden';
 
-    assert.deepEqual(
-      [(await compensate())['failureCode'], await refunded()],
-      ['charge_disputed', []],
-    );
-  });
+      const refund = await post(`/charges/${orderId}:pay/refunds`, 'part', { amount: 500 });
+      assert.deepEqual(
+        [refund['failureCode'], (await compensate())['failureCode'], await refunded()],
+        ['charge_disputed', 'charge_disputed', []],
+      );
+    });
+  }
 
   it('fails a refund that comes after the dispute, and replays one from before', async () => {
     const refund = (key: string) => post(`/charges/${orderId}:pay/refunds`, key, { amount: 500 });

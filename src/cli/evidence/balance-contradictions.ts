@@ -1,3 +1,4 @@
+import { amountCapturedOf } from '../../domain/money-facts.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
 import { orderSaga } from '../../workflows/order-saga.js';
@@ -79,11 +80,12 @@ function ofReturnedPayment(evidence: Evidence): readonly string[] {
   if (has('authorize') && !has('charge') && !has('void')) {
     found.push('the order is cancelled and its hold was not voided');
   }
-  const [refunded, { amountMinor }] = [totalOf(entriesOf(payment, 'refund')), order.input];
+  const refunded = totalOf(entriesOf(payment, 'refund'));
+  const charged = amountCapturedOf(order, order.payment) ?? order.input.amountMinor;
   const { state = '' } = charge;
   if (isMirrored(evidence) && has('charge')) return found;
-  if (refunded > 0 && refunded < amountMinor) {
-    found.push(`the order is cancelled and only ${refunded} of ${amountMinor} was refunded`);
+  if (refunded > 0 && refunded < charged) {
+    found.push(`the order is cancelled and only ${refunded} of ${charged} was refunded`);
   }
   if (['pending', 'authorized', 'charged'].includes(state)) {
     found.push(`the order is cancelled, and its payment is still ${state}`);

@@ -1,4 +1,5 @@
 import { areSameUnits } from '../../domain/items.js';
+import { amountCapturedOf } from '../../domain/money-facts.js';
 import { stepKeys } from '../../saga/model/index.js';
 import { keyOf, orderSaga } from '../../workflows/order-saga.js';
 import { isResolved } from './balance-contradictions.js';
@@ -33,6 +34,7 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     ...(name === 'payment' ? evidence.charge.refunds.map(({ refundKey }) => refundKey) : []),
   ];
   const { ledger } = evidence[name];
+  const charged = amountCapturedOf(evidence.order, evidence.order.payment) ?? amountMinor;
   const isSplit =
     entriesOf(evidence[name], 'refund').length > 1 ||
     (evidence.charge.view?.providerRefunds.length ?? 0) > 1;
@@ -52,7 +54,8 @@ function entryContradictions(evidence: Evidence, name: BundledStep): readonly st
     const mayBePart = isCompensation && (isLater || isSplit);
     const matchesOrder =
       name === 'payment'
-        ? (mayBePart || entry.amount === amountMinor) && entry.currency === currency
+        ? (mayBePart || entry.amount === (entry.kind === 'authorize' ? amountMinor : charged)) &&
+          entry.currency === currency
         : isLater || isRestockByHand || areSameUnits(entry.items ?? [], items);
     if (!matchesOrder)
       found.push(`a ${entry.kind} is not of what the order is of: ${sizeOf(entry)}`);

@@ -1,16 +1,19 @@
 import { withView } from '../../domain/money-facts.js';
-import type { Money } from '../../domain/order-money.js';
 import { readOf } from '../../domain/outdated-view.js';
+import { returnedRefundsIn } from '../../domain/returned-refunds.js';
 import { withPayment } from '../../orders/store/order-rows.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
 import { toOwnRefund } from '../../orders/store/refund-rows.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { Evidence } from './evidence.js';
 
-const FACTS: Readonly<Record<string, (money: Money) => string | number>> = {
-  amountRefunded: ({ amountRefunded }) => amountRefunded,
-  amountPending: ({ amountPending }) => amountPending,
-  amountKept: ({ amountKept }) => amountKept,
-  dispute: ({ dispute }) => (dispute ? `${dispute.status} of ${dispute.amount}` : 'none'),
+const FACTS: Readonly<Record<string, (order: OrderRow) => string | number>> = {
+  amountRefunded: ({ money }) => money.amountRefunded,
+  amountPending: ({ money }) => money.amountPending,
+  amountKept: ({ money }) => money.amountKept,
+  dispute: ({ money: { dispute } }) =>
+    dispute ? `${dispute.status} of ${dispute.amount}` : 'none',
+  returnedRefunds: ({ payment }) => returnedRefundsIn(payment?.view).length,
 };
 
 /** Whether the order accounts for its payment through a stored view, which `mirrorContradictions` checks. */
@@ -25,8 +28,8 @@ export function mirrorContradictions({ order, refunds, charge }: Evidence): read
   if (charge.view === undefined || isRunning || (isOpen && order.payment === null)) return [];
   const view = { ...charge.view, version: Infinity };
   const read = readOf(view, order, refunds.map(toOwnRefund));
-  const shown = withPayment(order, refunds, order.payment).money;
-  const current = withPayment(order, refunds, withView(order.payment, read, new Date())).money;
+  const shown = withPayment(order, refunds, order.payment);
+  const current = withPayment(order, refunds, withView(order.payment, read, new Date()));
   return Object.entries(FACTS).flatMap(([name, of]) =>
     of(shown) === of(current)
       ? []

@@ -1,5 +1,5 @@
 /** What has happened to an order's money at the provider, and what to do about it. */
-import { disputeAdvice, keptAdvice } from '../../client/advice.js';
+import { disputeAdvice, keptAdvice, returnedAdvice } from '../../client/advice.js';
 import { rulesOutRefunds } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
 import type { OrderDocument, RefundDocument } from '../documents.js';
@@ -18,6 +18,19 @@ export function DisputeNotice({ order: { dispute, currency } }: { readonly order
         Dispute ID: <Verbatim>{dispute.id}</Verbatim>
       </Folded>
     </div>
+  );
+}
+
+export function ReturnedNotices({ order }: { readonly order: OrderDocument }) {
+  return (
+    <>
+      {order.returnedRefunds?.map((refund) => (
+        <div key={refund.providerRefundId} class="card stuck">
+          <h2>Refund of {formatMoney(refund.amount, order.currency)} was returned</h2>
+          <p>{returnedAdvice(refund, order.currency)}</p>
+        </div>
+      ))}
+    </>
   );
 }
 

@@ -16,6 +16,7 @@ import {
   DisputeNotice,
   FailedRefundNotice,
   KeptNotice,
+  ReturnedNotices,
   unreplacedRefunds,
 } from './money-notices.js';
 import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
@@ -120,6 +121,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       {isOverdue(order) && <OverdueNotice order={order} refunds={refunds} />}
       <InstructionNotices order={order} refunds={refunds} />
       <DisputeNotice order={order} />
+      <ReturnedNotices order={order} />
       <KeptNotice
         order={order}
         canOperate={canOperate(tokens)}

@@ -27,7 +27,10 @@ export function moneyEvents(
 ): { readonly events: readonly NewEvent[]; readonly announced: Announced } {
   const announced = { ...before };
   const events: NewEvent[] = [];
-  const topics = [...topicsOf(ui, order, refunds), ...correctionsOf(ui, order, refunds, before)];
+  const topics = [
+    ...topicsOf(ui, order, refunds, before),
+    ...correctionsOf(ui, order, refunds, before),
+  ];
   for (const { subject, state, event } of topics) {
     const states = before[subject] ?? [];
     if (states.at(-1) === state) continue;
@@ -56,7 +59,12 @@ export function settledEvent(data: RefundDocument, now: Date): NewEvent {
   };
 }
 
-function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]): Topic[] {
+function topicsOf(
+  ui: TemporalUi,
+  order: OrderRow,
+  refunds: readonly RefundRow[],
+  before: Announced,
+): Topic[] {
   const { dispute, amountKept } = order.money;
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- a redaction would not erase it from a stored body
   const { workflowError, ...data } = documentOfRow(ui, order);
@@ -74,6 +82,12 @@ function topicsOf(ui: TemporalUi, order: OrderRow, refunds: readonly RefundRow[]
   if (dispute !== null) {
     const event = { type: 'order.disputed', data };
     topics.push({ subject: 'dispute', state: `${dispute.id}:${dispute.status}`, event });
+  }
+  for (const { id, returnedReason } of order.payment?.view.providerRefunds ?? []) {
+    const subject = `${id}:returned`;
+    const event = { type: 'order.needs_attention', data };
+    if (returnedReason) topics.push({ subject, state: 'returned', event });
+    else if (subject in before) topics.push({ subject, state: 'none' });
   }
   if (amountKept === 0) return [...topics, { subject: 'money-kept', state: 'none' }];
   // A refund that was meant to clear it may have been admitted and have failed between two reads.

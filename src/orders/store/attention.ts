@@ -90,7 +90,10 @@ export const MONEY_KEPT = `(
     from order_payments p join orders k using (order_id) where p.owed_minor > 0 and k.status = 'cancelled'
   ) owed where amount_minor > 0) kept`;
 
-/** The sorted values of an order's saga and its refunds, for the alias `o`. `toOrderRow` adds `money-kept`. */
+/** The condition of the index `order_payments_returned`. */
+const HAS_RETURNED_REFUND = `view @? '$.providerRefunds[*].returnedReason'`;
+
+/** The sorted values of an order's saga and its refunds, for the alias `o`. `toOrderRow` adds those that follow from its payment. */
 export const attentionList = (limits: Limits): string => `array(
   select unnest(${attentionOfOrder(limits)}) as attention
   union select unnest(${attentionOfRefund(limits)}) from order_refunds r where r.order_id = o.order_id
@@ -98,14 +101,17 @@ export const attentionList = (limits: Limits): string => `array(
 
 /**
  * A table with `order_id` and `attention` for each order and each refund that needs an operator. It reads only open
- * rows, and cancelled orders that have owed money. A refund is in it even if its order's row is missing, as it may be after a restore.
+ * rows, cancelled orders that have owed money, and payments with a returned refund. A refund is in it even if its order's
+ * row is missing, as it may be after a restore.
  */
 export const attentionCases = (limits: Limits): string => `(
   select o.order_id, unnest(${attentionOfOrder(limits)}) as attention from orders o where ${isOpen('o')}
   union all
   select r.order_id, unnest(${attentionOfRefund(limits)}) from order_refunds r where ${isOpen('r')}
   union all
-  select order_id, 'money-kept' from ${MONEY_KEPT}) cases`;
+  select order_id, 'money-kept' from ${MONEY_KEPT}
+  union all
+  select order_id, 'refund-returned' from order_payments where ${HAS_RETURNED_REFUND}) cases`;
 
 /** A saga is overdue if its workflow has stopped, or if its row has not changed for `allowedMs`. A stuck one has no deadline. */
 const valuesOf = (

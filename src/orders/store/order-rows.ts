@@ -9,6 +9,7 @@ import type { Money } from '../../domain/order-money.js';
 import type { Order, OrderItem } from '../../domain/order.js';
 import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { Resolved } from '../../domain/resolved.js';
+import { returnedRefundsIn } from '../../domain/returned-refunds.js';
 import { unpaidResolvesOf } from '../../domain/unpaid-resolves.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
@@ -144,8 +145,11 @@ export function withPayment(
   const own = refunds.map(toOwnRefund);
   const money = moneyOf(order, own, payment);
   const unpaidResolves = unpaidResolvesOf(order, own, payment);
-  const attention: Attention[] = order.attention.filter((value) => value !== 'money-kept');
+  const attention: Attention[] = order.attention.filter(
+    (value) => value !== 'money-kept' && value !== 'refund-returned',
+  );
   if (money.amountKept > 0) attention.push('money-kept');
+  if (returnedRefundsIn(payment?.view).length > 0) attention.push('refund-returned');
   const { items } = order.input;
   // A rejected refund returns nothing. One that fails later has returned its units all the same.
   const returned = refunds

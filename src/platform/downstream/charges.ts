@@ -127,6 +127,8 @@ export function paymentViewOf(body: Body): PaymentView | undefined {
       amount: one.amount,
       status: one.status,
       pendingReason: (one.status === 'pending' && one.pendingReason) || null,
+      ...(one.status === 'succeeded' &&
+        one.returnedReason && { returnedReason: one.returnedReason }),
       failureCode: one.failureCode ?? null,
       createdAt: new Date(one.createdAt).toISOString(),
     })),

@@ -87,6 +87,11 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['RefundNeedsOperator'] },
   },
   {
+    what: 'a bank has returned a refund',
+    samples: { [needing('refund-returned')]: gauge(0, 10) },
+    fired: { 9: [], 14: ['RefundNeedsOperator'] },
+  },
+  {
     what: 'a cancelled order keeps money',
     samples: { [needing('money-kept')]: gauge(0, 10) },
     fired: { 9: [], 14: ['MoneyKept'] },

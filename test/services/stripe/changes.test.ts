@@ -116,6 +116,26 @@ describe('the capability "changes" in Stripe mode', () => {
       }
     });
 
+    it('keeps a returned refund succeeded, with a reason until it succeeds or fails', async () => {
+      await service.charge(order);
+      const refund = refundOutside(200);
+
+      for (const [status, expected] of [
+        ['succeeded', ['succeeded', undefined]],
+        ['pending', ['succeeded', undefined]],
+        ['requires_action', ['succeeded', 'requires_action']],
+        ['pending', ['succeeded', 'requires_action']],
+        ['succeeded', ['succeeded', undefined]],
+        ['requires_action', ['succeeded', 'requires_action']],
+        ['failed', ['failed', undefined]],
+        ['requires_action', ['failed', undefined]],
+      ] as const) {
+        Object.assign(refund, { status });
+        const listed = (await money()).providerRefunds[0]!;
+        assert.deepEqual([listed.status, listed.returnedReason], expected, status);
+      }
+    });
+
     it('ignores an outdated status of a refund', async () => {
       await service.charge(order);
       const refund = refundOutside(200);

@@ -47,12 +47,14 @@ describe('the disputes of a payment of 1000', () => {
     assert.equal(stripe.moneyOf(order).refunded, 0);
   });
 
-  it('do not stop a compensation after a win that the key may not read', async () => {
+  it('stop a compensation until the key may read their win', async () => {
     dispute('needs_response', 1000);
     await service.read(order);
     stripe.deny('list-disputes');
     stripe.account.dispute(stripe.intentOf(order).id, 'won');
 
+    assert.equal((await service.compensate(order)).body['failureCode'], 'charge_disputed');
+    stripe.deny();
     assert.equal((await service.compensate(order)).summary, '200 refunded');
   });
 

@@ -30,15 +30,11 @@ export async function syncDispute(
   return dispute;
 }
 
-/** Whether a dispute rules out a refund now. */
+/** Whether a dispute rules out a refund now. If the provider no longer lists one, its last known status counts. */
 export async function isDisputed(context: Context, row: CreatedRow): Promise<boolean> {
-  // A provider that rejects disputed refunds is asked only about a known dispute, and decides by itself if that cannot
-  // be read.
-  if (context.provider.rejectsDisputedRefunds)
-    return row.dispute !== null && rulesOutRefunds(await syncDispute(context, row));
-  const dispute = await syncDispute(context, row);
-  // An open dispute that the provider no longer lists may have been won, so the provider decides.
-  return dispute === undefined ? row.dispute?.status === 'lost' : rulesOutRefunds(dispute);
+  // A provider that rejects disputed refunds is asked only about a known dispute.
+  if (context.provider.rejectsDisputedRefunds && row.dispute === null) return false;
+  return rulesOutRefunds((await syncDispute(context, row)) ?? row.dispute);
 }
 
 /** Reads the clock under the payment's lock, so that a higher version never has older contents. */
@@ -75,6 +71,7 @@ function toListed(row: RefundRow): readonly ListedRefund[] {
       amount,
       status,
       pendingReason,
+      ...(row.returnedReason !== null && { returnedReason: row.returnedReason }),
       failureCode,
       createdAt,
     },

@@ -56,7 +56,7 @@ export interface ProviderRefund {
   readonly amount: number;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly failureCode?: string | undefined;
-  /** Why it is pending, such as `insufficient_funds`. */
+  /** Why it is pending, such as `insufficient_funds`. Use `requires_action` for one that the bank has returned. */
   readonly pendingReason?: string | undefined;
   readonly createdAt?: Date | undefined;
 }
@@ -140,7 +140,7 @@ export interface Provider {
   refunds(id: string): Promise<readonly ProviderRefund[]>;
   /**
    * A payment's dispute, which is also read before a refund. Undefined if it has none, or if the key may not read disputes.
-   * Return a closed dispute too. Otherwise its order keeps the last status, and only `refund` can reject a lost one.
+   * Return a closed dispute too. Otherwise its last status counts, and an open one rules out refunds permanently.
    */
   dispute?(id: string): Promise<Dispute | undefined>;
   /**

@@ -14,6 +14,8 @@ export interface RefundRow extends ChargeRef {
   readonly refundId: string | null;
   readonly failureCode: string | null;
   readonly pendingReason: string | null;
+  /** Why a refund that had succeeded is open again. */
+  readonly returnedReason: string | null;
   readonly attempt: number;
   readonly createdAt: Date;
   readonly ageSeconds: number;
@@ -25,6 +27,7 @@ const STATUSES = ['sending', 'pending', 'succeeded', 'failed'] as const;
 const COLUMNS = `refund_key as "refundKey", charge_key as "chargeKey", order_id as "orderId", kind,
   amount_minor::float8 as amount, status, refund_id as "refundId", failure_code as "failureCode", attempt,
   case when status = 'pending' then pending_reason end as "pendingReason", coalesce(made_at, created_at) as "createdAt",
+  case when status = 'succeeded' then returned_reason end as "returnedReason",
   extract(epoch from clock_timestamp() - created_at)::float8 as "ageSeconds"`;
 
 /** Independent of the compensation's own key. It cannot collide with a caller's key, which has no spaces. */
@@ -131,6 +134,7 @@ export function storeRefunds(
     for (const refund of refunds) {
       const { id, amount, status, failureCode, pendingReason = null, createdAt } = refund;
       const stored = known.get(id);
+      if (stored?.status === 'succeeded') await noteReturn(tx, refund, stored);
       if (stored && !isNewer(refund, stored)) continue;
       const { refundKey, before } = stored
         ? { refundKey: stored.refundKey, before: stored.status }
@@ -158,6 +162,23 @@ export function storeRefunds(
     }
     return changes;
   });
+}
+
+/**
+ * A refund that the bank has returned requires action, and may then be pending again. Any other pending status after a
+ * success is a stale response. Each change here puts the charge into the feed, so the next read corrects a stale one.
+ */
+async function noteReturn(
+  tx: pg.ClientBase,
+  { status, pendingReason }: ProviderRefund,
+  { refundKey, returnedReason }: RefundRow,
+): Promise<void> {
+  const isReturned =
+    status === 'pending' && (pendingReason === 'requires_action' || returnedReason !== null);
+  const reason = isReturned ? (pendingReason ?? returnedReason) : null;
+  if (reason === returnedReason) return;
+  const sql = 'update provider_refunds set returned_reason = $2 where refund_key = $1';
+  await tx.query(sql, [refundKey, reason]);
 }
 
 function isNewer({ status, pendingReason }: ProviderRefund, stored: RefundRow): boolean {
