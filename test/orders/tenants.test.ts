@@ -523,7 +523,7 @@ function rowWritesOf(request: KeyedRequest): RowWrites {
     ...anInput(anOrder({ orderId, tenant: request.tenant })),
     workflowId: request.workflowId,
   });
-  return orderStore(undefined as never).rowWrites(request, sagaOf);
+  return { ...orderStore(undefined as never).rowWrites(request, sagaOf), keepsKey: true };
 }
 
 function confirming(record: KeyedRequest, ttlSeconds: number) {
