@@ -30,16 +30,27 @@ const OTHERS = [
   'diagnose',
 ] as const;
 type Method = (typeof PAYING | typeof OTHERS)[number];
+const OF_ONE_PAYMENT: readonly Method[] = [
+  ...PAYING,
+  'create',
+  'retrieve',
+  'cancel',
+  'refunds',
+  'dispute',
+];
 
 describe('the detection of a Stripe outage', () => {
   let clock: Clock;
   let provider: Record<Method, (...args: never[]) => Promise<unknown>>;
   let nextError: Error | undefined;
 
+  let payments = 0;
+
   /** @returns what the caller gets if Stripe's response is this error, or a success. */
-  function call(method: Method, error?: Error): Promise<unknown> {
+  function call(method: Method, error?: Error, payment = (payments += 1)): Promise<unknown> {
     nextError = error;
-    return provider[method]().catch((thrown: unknown) => thrown);
+    const subject = method === 'create' ? { chargeKey: `key_${payment}` } : `pi_${payment}`;
+    return provider[method](subject as never).catch((thrown: unknown) => thrown);
   }
 
   async function fail(times: number, error = new Error('Down.'), method: Method = 'create') {
@@ -51,7 +62,10 @@ describe('the detection of a Stripe outage', () => {
 
   beforeEach(() => {
     clock = install({ toFake: ['performance'] });
-    const respond = () => (nextError ? Promise.reject(nextError) : Promise.resolve('result'));
+    const respond = (subject?: { chargeKey?: string }) =>
+      nextError
+        ? Promise.reject(nextError)
+        : Promise.resolve({ id: subject?.chargeKey?.replace('key', 'pi') });
     const stripe = Object.fromEntries([...PAYING, ...OTHERS].map((method) => [method, respond]));
     provider = withOutageDetection(stripe as unknown as Required<Provider>);
   });
@@ -67,9 +81,16 @@ describe('the detection of a Stripe outage', () => {
     });
 
     it(`${method === 'refund' ? 'does not count' : 'counts'} the failures of ${method}`, async () => {
-      await fail(10, undefined, method);
+      await fail(3);
+      await fail(7, undefined, method);
 
       assert.equal(await isLimit(), method === 'refund');
+    });
+
+    it(`${OF_ONE_PAYMENT.includes(method) ? 'counts' : 'does not count'} the payments of ${method}`, async () => {
+      await fail(10, undefined, method);
+
+      assert.equal(await isLimit(), !OF_ONE_PAYMENT.includes(method));
     });
   }
 
@@ -85,6 +106,76 @@ describe('the detection of a Stripe outage', () => {
       await fail(10, error);
 
       assert.equal(await isLimit(), !counts);
+    });
+  }
+
+  describe('while one payment fails once a second', () => {
+    const LOCKED = new Error('lock_timeout');
+
+    async function pass(seconds: number): Promise<void> {
+      for (let second = 0; second < seconds; second += 1) {
+        await call('refunds', LOCKED, -1);
+        await call('dispute', LOCKED, -1);
+        clock.tick(1_000);
+      }
+    }
+
+    it('takes a 429 for a failure only from the third payment on', async () => {
+      await pass(30);
+      assert.equal(await isLimit('refund'), true);
+      await fail(1);
+      assert.equal(await isLimit('refund'), true);
+      await fail(1);
+      assert.equal(await isLimit('refund'), false);
+    });
+
+    it('counts a payment once, before and after it has an id', async () => {
+      await pass(30);
+
+      await call('create', LOCKED, -2);
+      await call('create', undefined, -2);
+      await call('confirm', LOCKED, -2);
+
+      assert.equal(await isLimit(), true);
+    });
+
+    it('forgets the other payments after a minute', async () => {
+      await fail(2);
+      await pass(59);
+      assert.equal(await isLimit(), false);
+      await pass(1);
+      assert.equal(await isLimit(), true);
+    });
+
+    it('forgets the payments of a fault that has ended', async () => {
+      await fail(10);
+      await call('confirm');
+      await pass(30);
+
+      assert.equal(await isLimit(), true);
+    });
+  });
+
+  // Each second, five calls pass the limit. In turn, they are of the orders that wait.
+  for (const [fault, served, failing, error] of [
+    ['a paused account rejects creates', [], 'create', new AccountFault('Paused.')],
+    [
+      'a paused account rejects only confirms',
+      ['create', 'retrieve'],
+      'confirm',
+      new AccountFault('Paused.'),
+    ],
+    ['the polls of pending payments get 503', [], 'retrieve', new KeySpent('503')],
+  ] as const) {
+    it(`lets no 429 start a deadline over while ${fault}`, async () => {
+      for (let count = 0; count < 300 * 5; count += 1) {
+        const payment = -1 - (count % 15);
+        for (const method of served) await call(method, undefined, payment);
+        await call(failing, error, payment);
+        clock.tick(200 * (1 + served.length));
+
+        assert.equal(await isLimit(), count < 9);
+      }
     });
   }
 
@@ -106,7 +197,7 @@ describe('the detection of a Stripe outage', () => {
     it(`starts counting again after a successful ${method}`, async () => {
       await fail(10);
 
-      assert.equal(await call(method), 'result');
+      assert.ok(!((await call(method)) instanceof Error));
       await fail(9);
 
       assert.equal(await isLimit(), true);
@@ -116,7 +207,7 @@ describe('the detection of a Stripe outage', () => {
   it('goes on after any other success', async () => {
     await fail(10);
 
-    for (const method of OTHERS) assert.equal(await call(method), 'result');
+    for (const method of OTHERS) assert.ok(!((await call(method)) instanceof Error));
 
     assert.equal(await isLimit(), false);
   });
