@@ -70,6 +70,27 @@ describe('the demo payment service’s changes', () => {
     return { ...rest, keys: [...page.changes.map(({ chargeKey }) => chargeKey), ...rest.keys] };
   }
 
+  it('gives a read a higher version than one that was made while the clock was ahead', async () => {
+    const order = await anOrder();
+    const hourMicroseconds = 3_600e6;
+    const version = (await order.read()).version + hourMicroseconds;
+    await payment.pool.query('update view_versions set version = $2 where charge_key = $1', [
+      order.key,
+      version,
+    ]);
+
+    assert.ok((await order.read()).version > version);
+  });
+
+  it('starts again after a cursor from the future', async () => {
+    const order = await anOrder();
+    await order.refund(100);
+
+    const { keys } = await changesSince(String((Date.now() + 3_600_000) * 1_000));
+
+    assert.ok(keys.includes(order.key));
+  });
+
   it('counts an outside refund against the charge, and notifies the API unless told not to', async () => {
     const order = await anOrder();
     const { version } = await order.read();

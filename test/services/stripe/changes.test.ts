@@ -435,9 +435,7 @@ describe('the capability "changes" in Stripe mode', () => {
       stripe.account.dispute(paymentId());
       await changed();
       // The overlap of the polls has passed.
-      await database.pool.query(
-        "update provider_status set events_since = date_trunc('second', now()) + '1 min'",
-      );
+      Object.assign(stripe.events.at(-1)!, { created: 0 });
 
       await service.compensate(newOrder());
 

@@ -129,6 +129,7 @@ const TABLES = [
   'provider_checkpoint',
   'provider_changes',
   'provider_status',
+  'view_versions',
 ];
 
 /** Copies the adapter's tables. @returns a function that restores the copy. */

@@ -18,27 +18,34 @@ describe('the poll of events, after an hour with another account’s key,', () =
     const service = await startStripeService(database.pool, stripe);
     return act(service).finally(() => service.app.close());
   }
-  const checkpointMs = async () =>
-    Number(
-      (await database.pool.query<{ at: Date }>('select events_since as at from provider_status'))
-        .rows[0]!.at,
-    );
 
-  /** @returns the orders in the feed, once a poll has moved the checkpoint on. */
+  /** @returns the orders in the feed, once a poll has ended. */
   async function poll(service: StripeService): Promise<string[]> {
-    const beforeMs = await checkpointMs();
-    await database.pool.query("update provider_status set polled_at = '-infinity'");
+    await database.pool.query(
+      "update provider_status set polled_at = '-infinity'; delete from ended_polls",
+    );
     await service.send('/changes');
-    await until(async () => (await checkpointMs()) > beforeMs);
+    await until(async () => (await database.pool.query('table ended_polls')).rowCount !== 0);
     const { changes } = (await service.send('/changes')).body as unknown as ChangePage;
     return changes.map(({ orderId }) => orderId);
   }
 
   beforeEach(async () => {
     database = await createDatabase('payment');
+    // Only the end of a poll sets `handled_events` without a switch of keys.
+    await database.pool.query(`
+      create table ended_polls ();
+      create function note_poll() returns trigger language plpgsql as 'begin insert into ended_polls default values; return null; end';
+      create trigger note_poll after update of handled_events on provider_status for each row
+        when (new.events_key = old.events_key) execute function note_poll()`);
     [own, other] = await Promise.all([startFakeStripe(), startFakeStripe()]);
     order = newOrder();
-    await withKeyOf(own, (service) => service.charge(order).then(() => poll(service)));
+    await withKeyOf(own, async (service) => {
+      await service.charge(order);
+      // This lists Stripe's payments, whose times move the checkpoint.
+      await service.compensate(newOrder());
+      await poll(service);
+    });
     await database.pool.query(
       "update provider_status set events_since = events_since - interval '1 hour'",
     );

@@ -2,10 +2,9 @@
 import type pg from 'pg';
 import { inTransaction } from '../../../saga/postgres/index.js';
 import type { ChangePage, ChargeRef } from '../payments.js';
+import { CLOCK_MICROSECONDS } from '../view-version.js';
 
 const PAGE_SIZE = 100;
-
-export const CLOCK_MICROSECONDS = '(extract(epoch from clock_timestamp()) * 1e6)::bigint';
 
 /** Puts charges at the end of the feed. */
 export async function noteChanges(pool: pg.Pool, charges: readonly ChargeRef[]): Promise<void> {

@@ -57,11 +57,11 @@ export async function checkProvider({ pool, provider }: Context): Promise<object
   }
 }
 
-/** Whether the time in this column is within a day, and no payment has succeeded since. */
+/** Whether the time in this column is within a day, and no payment has succeeded since. A time in the future proves nothing. */
 const isCurrent = (column: string): string => `
-  ${column} > now() - interval '1 day' and not exists (
+  ${column} between now() - interval '1 day' and clock_timestamp() and not exists (
     select from provider_payments
-    where created_at > ${column} - interval '1 hour' and greatest(authorized_at, charged_at) > ${column})`;
+    where created_at > ${column} - interval '1 hour' and greatest(authorized_at, charged_at) between ${column} and clock_timestamp())`;
 
 /** A refund that succeeds also ends a fault. */
 const RECENT_FAULT = `

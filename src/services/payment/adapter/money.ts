@@ -4,7 +4,7 @@ import { rulesOutRefunds } from '../../../domain/dispute.js';
 import { inTransaction } from '../../../saga/postgres/index.js';
 import type { Period } from '../../../util/moment.js';
 import type { ChargeMoney, ChargeRef, ListedRefund, TotalsPage } from '../payments.js';
-import { CLOCK_MICROSECONDS } from './change-rows.js';
+import { nextVersion } from '../view-version.js';
 import type { Context } from './context.js';
 import { findByPaymentIds, StaleRow } from './payment-rows.js';
 import type { CreatedRow, PaymentRow } from './payment-rows.js';
@@ -22,9 +22,10 @@ export async function syncDispute(
   const { rows } = await pool.query<{ at: string }>('select clock_timestamp()::text as at');
   const dispute = await provider.dispute(row.paymentId).catch(unknownOutcome);
   if (!dispute) return undefined;
+  // A later read wins, unless its time is in the future. The clock was ahead then.
   await pool.query(
     `update provider_payments set dispute = $2, dispute_read_at = $3
-     where charge_key = $1 and (dispute_read_at is null or dispute_read_at <= $3)`,
+     where charge_key = $1 and (dispute_read_at is null or dispute_read_at <= $3 or dispute_read_at > clock_timestamp())`,
     [row.chargeKey, dispute, rows[0]?.at],
   );
   return dispute;
@@ -37,22 +38,21 @@ export async function isDisputed(context: Context, row: CreatedRow): Promise<boo
   return rulesOutRefunds((await syncDispute(context, row)) ?? row.dispute);
 }
 
-/** Reads the clock under the payment's lock, so that a higher version never has older contents. */
+/** Reads under the payment's lock, so that the refunds, the dispute and the version belong together. */
 export function readMoney(
   pool: pg.Pool,
   { chargeKey, state }: PaymentRow,
 ): Promise<{ readonly money: ChargeMoney; readonly refunds: readonly RefundRow[] }> {
   return inTransaction(pool, async (tx) => {
-    const { rows } = await tx.query<Omit<ChargeMoney, 'providerRefunds'>>(
-      `with locked as materialized (select * from provider_payments where charge_key = $1 and state = $2 for share)
-       select ${CLOCK_MICROSECONDS}::float8 as version, dispute,
-         (case when state in ('paid', 'refunded') then amount_minor else 0 end)::float8 as "amountCharged"
-       from locked`,
+    const { rows } = await tx.query<Pick<ChargeMoney, 'dispute' | 'amountCharged'>>(
+      `select dispute, (case when state in ('paid', 'refunded') then amount_minor else 0 end)::float8 as "amountCharged"
+       from provider_payments where charge_key = $1 and state = $2 for share`,
       [chargeKey, state],
     );
     if (rows[0] === undefined) throw new StaleRow();
     const refunds = await refundsOf(tx, chargeKey);
-    return { money: { ...rows[0], providerRefunds: refunds.flatMap(toListed) }, refunds };
+    const version = await nextVersion(tx, chargeKey);
+    return { money: { version, ...rows[0], providerRefunds: refunds.flatMap(toListed) }, refunds };
   });
 }
 

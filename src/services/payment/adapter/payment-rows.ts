@@ -170,8 +170,11 @@ export async function hasPayment(pool: pg.Pool, paymentId: string): Promise<bool
   return (await pool.query(sql, [paymentId])).rowCount === 1;
 }
 
-export async function newestPaymentId(pool: pg.Pool): Promise<string | undefined> {
-  const sql = `select payment_id as id from provider_payments where payment_id is not null
-    order by created_at desc limit 1`;
-  return (await pool.query<{ id: string }>(sql)).rows[0]?.id;
+/** The newest payment. If its time is in the future, it may not be the newest, so the newest of the past comes too. */
+export async function newestPaymentIds(pool: pg.Pool): Promise<readonly string[]> {
+  const newestUntil = (time: string): string => `(
+    select payment_id as id from provider_payments where payment_id is not null and created_at <= ${time}
+    order by created_at desc limit 1)`;
+  const sql = `${newestUntil("'infinity'")} union ${newestUntil('now()')}`;
+  return (await pool.query<{ id: string }>(sql)).rows.map(({ id }) => id);
 }

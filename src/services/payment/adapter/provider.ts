@@ -75,6 +75,8 @@ export interface ProviderEvent {
   readonly paymentId: string;
   /** Whether it only says that the payment was paid, authorized, declined or canceled. */
   readonly isPayment: boolean;
+  /** When it happened, by the provider's clock. The next poll begins shortly before the newest one. */
+  readonly createdAt?: Date | undefined;
 }
 
 export interface EventQuery {

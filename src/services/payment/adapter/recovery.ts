@@ -8,7 +8,7 @@ import { within } from '../../../util/within.js';
 import { providerUnavailable } from '../problems.js';
 import { createAdoption } from './adoption.js';
 import type { Context } from './context.js';
-import { hasPayment, newestPaymentId } from './payment-rows.js';
+import { hasPayment, newestPaymentIds } from './payment-rows.js';
 import { createQueue } from './queue.js';
 import { takeTurn } from './schedule.js';
 
@@ -36,7 +36,7 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   const { pool, logger } = context;
   const adoption = createAdoption(context, signal);
   const queue = createQueue<undefined>();
-  let lastPaymentId: string | undefined;
+  let watchedIds: readonly string[] = [];
   /** The start counts as one possible loss. */
   let losses = 1;
   let recoveredLosses = 0;
@@ -58,21 +58,22 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
   }
 
   async function isBehind(): Promise<boolean> {
-    const paymentId = lastPaymentId;
-    if (paymentId !== undefined && !(await hasPayment(pool, paymentId))) {
+    const ids = watchedIds;
+    for (const paymentId of ids) {
+      if (await hasPayment(pool, paymentId)) continue;
       logger.warn({ paymentId }, 'A payment has lost its row: the database was restored.');
       losses += 1;
-      if (lastPaymentId === paymentId) lastPaymentId = undefined;
+      if (watchedIds === ids) watchedIds = [];
     }
     return recoveredLosses !== losses;
   }
 
   /** Another process may have made the newest payment. The one watched so far is checked before it is replaced. */
   async function watchNewest(): Promise<void> {
-    const previous = lastPaymentId;
-    const newestId = await newestPaymentId(pool);
+    const previous = watchedIds;
+    const newestIds = await newestPaymentIds(pool);
     await isBehind();
-    if (lastPaymentId === previous || lastPaymentId === undefined) lastPaymentId = newestId;
+    if (watchedIds === previous || watchedIds.length === 0) watchedIds = newestIds;
   }
 
   async function catchUp(): Promise<boolean> {
@@ -111,6 +112,6 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
     adoptLost,
     catchUp,
     catchUpOn,
-    remember: (paymentId) => void (lastPaymentId = paymentId),
+    remember: (paymentId) => void (watchedIds = [paymentId]),
   };
 }

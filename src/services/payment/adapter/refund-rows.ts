@@ -78,7 +78,10 @@ async function lockPayment(tx: pg.ClientBase, chargeKey: string): Promise<Locked
   return rows[0] ?? { charged: 0, isCompensated: false };
 }
 
-/** Reserves a partial refund's amount, or stores why it cannot be made. A key that has a row keeps it. */
+/**
+ * Reserves a partial refund's amount, or stores why it cannot be made. A key that has a row keeps it. If that row is
+ * from the future, its age starts now. Otherwise it could be sent again after the provider has forgotten its key.
+ */
 export function reserveRefund(
   pool: pg.Pool,
   refundKey: string,
@@ -93,7 +96,9 @@ export function reserveRefund(
     const failureCode = isEmpty ? 'nothing_charged' : tooLarge;
     await tx.query(
       `insert into provider_refunds (refund_key, charge_key, order_id, kind, amount_minor, status, failure_code)
-       values ($1, $2, $3, 'partial', $4, $5, $6) on conflict do nothing`,
+       values ($1, $2, $3, 'partial', $4, $5, $6)
+       on conflict (refund_key) do update set created_at = excluded.created_at
+       where provider_refunds.created_at > clock_timestamp()`,
       [refundKey, chargeKey, orderId, amount, failureCode ? 'failed' : 'sending', failureCode],
     );
   });

@@ -19,13 +19,18 @@ const PENDING_SECONDS = `(
 
 type List = keyof typeof SCHEDULES;
 
-/** @returns whether the list is due. Only one caller gets true, and the next pause starts. */
+/**
+ * A pause that begins in the future was started while the clock was ahead, and is over.
+ *
+ * @returns whether the list is due. Only one caller gets true, and the next pause starts.
+ */
 export async function takeTurn(pool: pg.Pool, list: List): Promise<boolean> {
   const { column, share, minSeconds, maxSeconds } = SCHEDULES[list];
   const longest = list === 'events' ? `least($3::int, ${PENDING_SECONDS})` : '$3::int';
   const { rowCount } = await pool.query(
     `update provider_status set ${column} = now()
-     where ${column} <= now() - least(${longest} * interval '1 s', greatest($2::int * interval '1 s', $1::float8 *
+     where ${column} > clock_timestamp()
+       or ${column} <= now() - least(${longest} * interval '1 s', greatest($2::int * interval '1 s', $1::float8 *
        (now() - greatest((select max(created_at) from provider_payments), to_timestamp(last_position / 1e6)))))`,
     [share, minSeconds, maxSeconds],
   );

@@ -6,6 +6,7 @@ import { inTransaction } from '../../../saga/postgres/index.js';
 import { KEY_REUSED } from '../../compensate.js';
 import type { Charge, ChargeDetails, ChargeRequest, Payments } from '../payments.js';
 import { PAYMENT_PROBLEMS } from '../problems.js';
+import { nextVersion } from '../view-version.js';
 import { approvalPath } from './approval.js';
 import { declineCodeOf, METHODS } from './methods.js';
 import { readChanges, readCharge, readEntries, readTotals } from './reads.js';
@@ -42,10 +43,12 @@ export function createDemoLedger(pool: pg.Pool): Payments {
     compensate: (key, ref) => compensate(pool, key, ref),
     refund: (key, request) => refund(pool, key, request),
 
-    // The read holds the lock, so that one with a higher version never has an older state.
     read: (chargeKey) =>
-      withCharge(pool, chargeKey, undefined, (_tx, stored) =>
-        Promise.resolve(stored && toDetails(stored)),
+      withCharge(
+        pool,
+        chargeKey,
+        undefined,
+        async (tx, stored) => stored && toDetails(stored, await nextVersion(tx, chargeKey)),
       ),
 
     entries: (orderId) => readEntries(pool, orderId),
@@ -123,9 +126,9 @@ function toCharge({ chargeKey, orderId, amount, currency, createdAt }: StoredCha
   return { chargeKey, orderId, amount, currency, createdAt };
 }
 
-function toDetails(stored: StoredCharge): ChargeDetails {
+function toDetails(stored: StoredCharge, version: number): ChargeDetails {
   const { state, approvalToken, paymentMethod, refunds } = stored;
-  const { version, amountCharged, providerRefunds, dispute } = stored;
+  const { amountCharged, providerRefunds, dispute } = stored;
   const token = state === 'pending' ? approvalToken : null;
   return {
     ...toCharge(stored),

@@ -14,6 +14,7 @@ import type {
   Refund,
   TotalsPage,
 } from '../payments.js';
+import { CLOCK_MICROSECONDS } from '../view-version.js';
 
 /** This many entries take about 20 MB. No test run leaves more, so a test can add them all up. */
 const MAX_ENTRIES = 100_000;
@@ -23,7 +24,7 @@ const PAGE_SIZE = 100;
 
 export type Capture = 'automatic' | 'manual';
 
-export interface StoredCharge extends Charge, ChargeMoney {
+export interface StoredCharge extends Charge, Omit<ChargeMoney, 'version'> {
   readonly state: ChargeDetails['state'];
   readonly paymentMethod: string | null;
   /** These three are null unless the charge was deferred. */
@@ -130,7 +131,6 @@ const READ = `
         'status', ${REFUND_STATUS}, 'failureCode', failure_code
       )) order by created_at), '[]')
       from partial_refunds where charge_key = $1) as refunds,
-    (extract(epoch from clock_timestamp()) * 1000000)::float8 as version,
     case when c.kind = 'charge' then coalesce(c.amount_minor_64, c.amount_minor) else 0 end::float8 as "amountCharged",
     (select coalesce(json_agg(json_build_object(
         'id', id, 'refundKey', refund_key, 'origin', origin, 'isCompensation', is_compensation, 'amount', amount,
@@ -162,10 +162,14 @@ const ENTRIES = `
   where $1::text is null or order_id = $1
   order by created_at desc, position desc limit $2`;
 
+/** A cursor from the future, as after a restore that has lost the positions of a clock that was ahead, starts again. */
+const AFTER = `
+  select case when $1 > greatest(max(position), ${CLOCK_MICROSECONDS}) then 0 else $1::bigint end from charge_changes`;
+
 /** A page includes ties, because the next page begins after this one's last position. */
 const CHANGES = `
   select charge_key as "chargeKey", order_id as "orderId", position::text from charge_changes
-  where position > $1 order by charge_changes.position fetch first ${PAGE_SIZE} rows with ties`;
+  where position > (${AFTER}) order by charge_changes.position fetch first ${PAGE_SIZE} rows with ties`;
 
 const LAST_CREATED_AT = '(select created_at from charges where charge_key = $3)';
 

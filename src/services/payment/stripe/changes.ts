@@ -38,10 +38,11 @@ export function changeReads(stripe: Stripe, fail: (error: unknown) => never): Ch
       const params = { ...pageAfter(cursor), types, created: { gte: toSeconds(since) } };
       const page = await ifOffered(stripe.events.list(params), fail);
       if (page === undefined) return undefined;
-      const events = itemsOf(page).flatMap(({ id, type, data }) => {
+      const events = itemsOf(page).flatMap(({ id, type, data, created }) => {
         const paymentId = paymentIdOf(data.object);
         const isPayment = PAYMENT_TYPES.includes(type);
-        return paymentId === undefined ? [] : [{ id, paymentId, isPayment }];
+        const createdAt = new Date(created * 1_000);
+        return paymentId === undefined ? [] : [{ id, paymentId, isPayment, createdAt }];
       });
       return { events, next: nextOf(page) };
     },
