@@ -29,6 +29,8 @@ export interface PaymentRecord {
 export interface ViewRead extends Pick<PaymentRecord, 'view' | 'followsCompensation'> {
   /** Further entries for `seenAt`, which outdated-view.ts defines. */
   readonly facts?: readonly string[];
+  /** The version that was stored when the read began. */
+  readonly followsVersion?: number | undefined;
 }
 
 export interface OrderFacts {
@@ -58,7 +60,7 @@ const CLOCK_SKEW_MS = 60_000;
 
 /** Adds a read to what is stored. An older view changes nothing, except for what the time of its read proves. */
 export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date): PaymentRecord {
-  const isOlder = stored !== null && stored.view.version > read.view.version;
+  const isOlder = stored !== null && isNewer(stored.view, read, now);
   const view = isOlder ? stored.view : withKnownFacts(read.view, stored?.view);
   const shown = [
     ...(view.amountCharged > 0 ? ['charge'] : []),
@@ -74,6 +76,15 @@ export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date
     followsCompensation: read.followsCompensation || stored?.followsCompensation === true,
     settlements: stored?.settlements ?? [],
   };
+}
+
+/**
+ * A version may be the service's clock in microseconds. One from the future must not outrank the reads that began after
+ * it was stored, because the service's next versions may be lower.
+ */
+function isNewer({ version }: PaymentView, read: ViewRead, now: Date): boolean {
+  const isDisproved = version === read.followsVersion && version > now.getTime() * 1_000;
+  return version > read.view.version && !isDisproved;
 }
 
 /** Whether the payment's compensation will make no further call. A declined payment may have needed none. */

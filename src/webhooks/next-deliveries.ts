@@ -16,6 +16,10 @@ const PAUSE_AFTER = 50;
 /** Short enough for a new event to get its attempt within 30 s of a receiver's return. */
 const PAUSE = `interval '20 seconds'`;
 
+/** A pause that begins in the future was started while the clock was ahead, and is over. */
+const isPauseOver = (since: string): string =>
+  `(${since} <= now() - ${PAUSE} or ${since} > clock_timestamp())`;
+
 /** With these statuses, a receiver or its proxy says that it is down or overloaded, and nothing about the event. */
 const IS_UNAVAILABLE = '(last_status_code in (408, 429) or last_status_code >= 502)';
 
@@ -39,12 +43,12 @@ const TYPES = `
     ${SLOTS_PER_ENDPOINT} - coalesce(sum(open) over (), 0) as room,
     ${SLOTS_WHILE_FAILING} - coalesce(sum(open) filter (where is_failing) over (), 0) as failing_room,
     case
-      when not is_failing or sum(failures) over () < ${PAUSE_AFTER} or last_failed_at <= now() - ${PAUSE} then '-infinity'
+      when not is_failing or sum(failures) over () < ${PAUSE_AFTER} or ${isPauseOver('last_failed_at')} then '-infinity'
       when last_status_code is null or ${IS_UNAVAILABLE} then 'infinity'
       when last_status_code >= 500 then ${NEW_SINCE}
       else '-infinity'
     end as held_before,
-    last_status_code is not null and open is null and last_probed_at <= now() - ${PAUSE} as is_probe_due
+    last_status_code is not null and open is null and ${isPauseOver('last_probed_at')} as is_probe_due
   from unnest($1::text[]) as event_type
   left join (select * from webhook_failures where endpoint_id = e.endpoint_id) f using (event_type)
   left join (

@@ -1,6 +1,7 @@
 /** The workers' statements on deliveries. They serve all tenants, and any number of workers may run them at once. */
 import type pg from 'pg';
 import type { Queryable } from '../util/queryable.js';
+import { MAX_RETRY_DELAY_MS } from '../workflows/deliver-webhook.js';
 import type { DeliveryRef } from '../workflows/deliver-webhook.js';
 import { EVENT_TYPES } from './endpoints.js';
 import { FAILING_AFTER, has, NEXT_DELIVERIES, QUEUED, STARTED } from './next-deliveries.js';
@@ -49,6 +50,8 @@ export interface Queue {
   oldestSeconds(): Promise<number>;
   /** Fails a batch of the pending deliveries of disabled and deleted endpoints. */
   endOrphans(): Promise<void>;
+  /** Makes the deliveries overdue that were scheduled while the clock was ahead. */
+  correctTimes(): Promise<void>;
   /** Deletes a batch of old events with their deliveries. @returns whether there may be more. */
   purge(): Promise<boolean>;
 }
@@ -130,6 +133,17 @@ const endOrphans = (state: string): string => `
   ) orphan
   where d.delivery_id = orphan.delivery_id`;
 
+/** This reads every started delivery, so it is no part of `TAKE`, which runs many times a second. */
+const CORRECT_TIMES = `
+  update webhook_deliveries set overdue_at = now(),
+    last_attempt_at = case when last_attempt_at > now() then now() else last_attempt_at end
+  where delivery_id = any (array(
+    select delivery_id from webhook_deliveries
+    where ${STARTED} and case when round_attempts = 0 then overdue_at > clock_timestamp() + ${GRACE}
+      else last_attempt_at > clock_timestamp()
+        or overdue_at > clock_timestamp() + interval '${MAX_RETRY_DELAY_MS} milliseconds' + ${GRACE} end
+    for update skip locked))`;
+
 const PURGE = `
   with endpoints as (
     delete from webhook_endpoints e where status = 'deleted' and created_at < now() - ${RETENTION}
@@ -160,6 +174,9 @@ export function createQueue(query: Query): Queue {
     endOrphans: async () => {
       // Each state has its own index.
       for (const state of [QUEUED, STARTED]) await query(endOrphans(state));
+    },
+    correctTimes: async () => {
+      await query(CORRECT_TIMES);
     },
     purge: async () => (await query(PURGE)).length > 0,
   };

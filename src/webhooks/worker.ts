@@ -23,6 +23,7 @@ import { createSlots } from './slots.js';
 const MAX_CONNECTIONS = 2;
 
 const ORPHAN_PACE = { intervalMs: 2_000, retryMs: 30_000 };
+const CORRECTION_PACE = { intervalMs: 10_000, retryMs: 30_000 };
 const MAX_PURGE_INTERVAL_SECONDS = 3_600;
 
 const failing = new Gauge({
@@ -81,6 +82,12 @@ export function createWebhookWorker(
       await Promise.all([
         dispatch({ ...sender, startRetries, graceMs: config.stepTimeoutMs }, signal),
         keepDoing(watchEndpoints, ORPHAN_PACE, warn('cannot end webhook deliveries now'), signal),
+        keepDoing(
+          () => queue.correctTimes(),
+          CORRECTION_PACE,
+          warn('cannot check the times of webhook deliveries now'),
+          signal,
+        ),
         keepDoing(
           purge,
           { intervalMs: purgeMs, retryMs: purgeMs },

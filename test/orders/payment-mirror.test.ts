@@ -240,6 +240,42 @@ describe('the payment mirror of an order of ¥1,000', () => {
     assert.equal((await read(id)).amountRefunded, 200);
   });
 
+  describe('after a clock was ahead', () => {
+    const inAnHour = () => ({ version: (Date.now() + 3_600_000) * 1_000 });
+
+    it('takes a read that began after a version from the future was stored', async () => {
+      const id = await order();
+      await show(id, [reported(1)], inAnHour());
+
+      await show(id, [reported(200)]);
+
+      assert.equal((await read(id)).amountRefunded, 200);
+    });
+
+    it('still ignores a read that began before', async () => {
+      const id = await order();
+      const before = await stateOf(id);
+      await show(id, [reported(200)], inAnHour());
+
+      await mirror.add(before, viewOf({ providerRefunds: [reported(1)] }));
+
+      assert.equal((await read(id)).amountRefunded, 200);
+    });
+
+    for (const ahead of ['5 minutes', '1 hour']) {
+      it(`takes a read that was requested ${ahead} in the future, once`, async () => {
+        const [id, unreadable] = [await order(), await order()];
+        await mirror.store.requestRead(id);
+        await update('payment_reads', 'due_at = now() + $1, created_at = now() + $1', ahead);
+        await mirror.store.markUnreadable(unreadable);
+
+        const [first, second] = [await mirror.store.takeDue(3), await mirror.store.takeDue(3)];
+
+        assert.deepEqual([first.map(({ orderId }) => orderId), second], [[id], []]);
+      });
+    }
+  });
+
   it('reserves a pending refund, and shows its reason', async () => {
     const id = await order();
 

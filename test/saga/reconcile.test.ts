@@ -74,6 +74,15 @@ describe('rows that Postgres has lost', () => {
     });
   }
 
+  it('are found although the last comparison has a time in the future', async () => {
+    const orders = ordersEvery(100, 3_000);
+    const { rows, round, restoreBackup } = database(orders);
+    for (const { input } of orders.slice(0, 2_000)) rows.add(input.id);
+    restoreBackup({ atMs: Date.now() + 3_600 * SECOND_MS });
+
+    assert.deepEqual(await round(), { restored: 1_000 });
+  });
+
   it('are looked for among new orders only, however many there were in the last minutes', async () => {
     const orders = ordersEvery(10, 10_000);
     const { rows, round, compared } = database(orders);

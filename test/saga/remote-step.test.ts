@@ -112,6 +112,28 @@ describe('remoteStep', () => {
     });
   }
 
+  it('waits no longer for a call that was made while the clock was ahead', async () => {
+    const { lose, pass, compensate } = open('find');
+    await lose('request');
+    await pass('-1 hour');
+    await assert.rejects(compensate(), /may still take effect/);
+
+    await pass('3 minutes');
+
+    await compensate();
+  });
+
+  it('does not repeat such a call after the party has forgotten its key', async () => {
+    const { lose, pass, run } = open('keys');
+    await lose('response');
+    await pass('-1 hour');
+    await lose('request');
+
+    await pass('1 hour');
+
+    await assert.rejects(run(), { type: 'StepUnknown', nonRetryable: true });
+  });
+
   const tooMany = () => Promise.reject(nothingHappened('429', 1_000));
 
   for (const has of ['find', 'keys', 'nothing'] as const) {

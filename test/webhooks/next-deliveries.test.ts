@@ -87,6 +87,56 @@ describe('a webhook queue with a backlog', () => {
     });
   }
 
+  describe('after the clock was an hour ahead', () => {
+    const moveDeliveries = (by: string) =>
+      query(
+        'update webhook_deliveries set overdue_at = overdue_at + $1, last_attempt_at = last_attempt_at + $1',
+        [by],
+      );
+    const takeCorrected = () => queue.correctTimes().then(() => queue.take());
+
+    it('ends a pause', async () => {
+      await add('old', 80);
+      await failAll(null);
+      await pass(-HOUR);
+
+      assert.notDeepEqual(await queue.take(), []);
+    });
+
+    it('sends a probe', async () => {
+      await add('old', 80);
+      const [retried] = await failAll(503);
+      await pass(-HOUR);
+      await fail(retried!, 503);
+
+      assert.equal((await queue.take()).length, 1);
+    });
+
+    for (const [what, hasFailed] of [
+      ['a first attempt that was taken', false],
+      ['a retry that was scheduled', true],
+    ] as const) {
+      it(`takes ${what} then, once`, async () => {
+        await add('order');
+        await (hasFailed ? failAll(500) : queue.take());
+        assert.deepEqual(await takeCorrected(), []);
+
+        await moveDeliveries('1 hour');
+
+        assert.deepEqual([idsOf(await takeCorrected()), await takeCorrected()], [['order'], []]);
+      });
+    }
+
+    it('takes a retry that is further away than the longest delay', async () => {
+      await add('order');
+      await failAll(500);
+
+      await query(`update webhook_deliveries set overdue_at = now() + interval '5 hours'`);
+
+      assert.deepEqual(idsOf(await takeCorrected()), ['order']);
+    });
+  });
+
   it('takes a new event before recovered ones', async () => {
     await add('rejected', 80);
     await failAll(404);

@@ -47,7 +47,8 @@ export function createPaymentMirror(
       const { tenant, id: orderId, status, payment } = before.order;
       await store.markReadable(orderId);
       if (status === 'confirmed' && payment === null && isUntouched(view)) return before.order;
-      const read = readOf(view, before.order, before.refunds);
+      const followsVersion = payment?.view.version;
+      const read = { ...readOf(view, before.order, before.refunds), followsVersion };
       const failedLater: RefundRow[] = [];
       const { order, events } = await inTransaction(pool, async (tx) => {
         const refunds = await refundStore.lockOfOrder(tx, tenant, orderId);

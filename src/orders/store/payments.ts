@@ -174,10 +174,16 @@ const REQUEST_OUTDATED = `
     and not exists (select from payment_reads d where d.order_id = o.order_id)`;
 
 /** The shortest delay outlasts a read, so that two workers do not make the same one. */
+const nextDueAt = (now: string): string =>
+  `${now} + least(greatest((${now} - created_at) / 4, '6 seconds'), '10 minutes')`;
+
+/** A read that is further away than its delay was scheduled while the clock was ahead. */
+const IS_DUE = `due_at < ${NEVER_DUE} and (due_at <= now() or due_at > ${nextDueAt('clock_timestamp()')})`;
+
 const TAKE_DUE = `
   with taken as (
-    update payment_reads set due_at = now() + least(greatest((now() - created_at) / 4, '6 seconds'), '10 minutes')
-    where read_id in (select read_id from payment_reads where due_at <= now() order by due_at limit $1 for update skip locked)
+    update payment_reads set due_at = ${nextDueAt('now()')}, created_at = least(created_at, now())
+    where read_id in (select read_id from payment_reads where ${IS_DUE} order by due_at limit $1 for update skip locked)
     returning order_id, read_id, created_at
   )
   select order_id as "orderId", max(read_id)::text as "readId",

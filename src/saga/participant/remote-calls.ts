@@ -26,10 +26,14 @@ export interface Begun {
 
 const fromNow = (seconds: string): string => `now() + make_interval(secs => ${seconds}::float8)`;
 
+/** How far the first call is in the future. The clock was ahead by at least that much, so both times move back by it. */
+const AHEAD = `greatest(c.first_called_at - clock_timestamp(), '0')`;
+
 const SQL = {
   open: `
     insert into saga_remote_calls as c (key, voided_at) values ($1, case when $2 then now() end)
-    on conflict (key) do update set voided_at = coalesce(c.voided_at, excluded.voided_at)
+    on conflict (key) do update set voided_at = coalesce(c.voided_at, excluded.voided_at),
+      first_called_at = c.first_called_at - ${AHEAD}, in_doubt_until = c.in_doubt_until - ${AHEAD}
     returning calls, request, result, rejection, extract(epoch from now() - first_called_at)::float8 as age,
       extract(epoch from in_doubt_until - now())::float8 as doubt,
       voided_at is not null as "isVoided", compensated_at is not null as "isCompensated"`,

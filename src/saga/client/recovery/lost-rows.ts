@@ -56,7 +56,9 @@ export async function restoreLostRows(
   const { client, store, taskQueue } = options;
   const queue = `${client.options.namespace}/${taskQueue}/${definition.workflow}`;
   const comparedUntil = await store.comparedUntil(queue);
-  const sinceMs = (comparedUntil?.getTime() ?? Date.now() - LONG_MS) - OVERLAP_MS;
+  // A time in the future was stored while the clocks were ahead.
+  const isTrusted = comparedUntil && comparedUntil.getTime() - OVERLAP_MS <= Date.now();
+  const sinceMs = (isTrusted ? comparedUntil.getTime() : Date.now() - LONG_MS) - OVERLAP_MS;
   const since = new Date(sinceMs).toISOString();
   // A repair outlives a workflow that was deleted.
   const types = [definition.workflow, definition.repair].map((type) => JSON.stringify(type));
