@@ -6,6 +6,7 @@ const BENCHMARKS = new Map([
   ['growth', './growth/run.js'],
   ['pair', './pair.js'],
   ['pending', './pending.js'],
+  ['refunds', './refunds.js'],
   ['scale', './scale.js'],
   ['soak', './soak.js'],
   ['stock-import', './stock-import.js'],
