@@ -24,6 +24,9 @@ const NAME_IS_TAKEN = ['42P07', '42710', '42723'];
 /** The SQLSTATE of a `search_path` without a schema that the role can use. */
 const NO_SCHEMA = '3F000';
 
+/** The SQLSTATE of a missing right, such as that to change another role's table or function. */
+const NOT_PERMITTED = '42501';
+
 /**
  * Brings one schema to its newest version, and lets the owner of its first table use the others. Concurrent and
  * interrupted calls are safe.
@@ -63,6 +66,8 @@ function adviceFor(database: DatabaseName, error: unknown): string | undefined {
   const { code = '' } = Object(error) as { readonly code?: string };
   if (code === NO_SCHEMA)
     return 'Create the schema that the search_path names. If it exists, grant this role usage and create on it.';
+  if (code === NOT_PERMITTED)
+    return 'Run migrate with the login that has run the earlier migrations, or as an administrator.';
   if (!NAME_IS_TAKEN.includes(code)) return undefined;
   return (
     'Another program may use that name. Give Order Saga a database or a schema of its own: run "create schema order_saga", ' +

@@ -30,7 +30,6 @@ interface Connections {
  */
 export async function requireNoOlderProcess(db: Queryable, schemaVersion: number): Promise<void> {
   if (schemaVersion === 0) return;
-  if (schemaVersion >= SETTINGS_VERSION && (await hasRequiredLevel(db))) return;
   const { rows } = await db.query<Connections>(
     `select application_name as name, host(client_addr) as address, count(*)::integer as count
      from pg_stat_activity where datname = current_database() and application_name ~ $1
@@ -38,6 +37,8 @@ export async function requireNoOlderProcess(db: Queryable, schemaVersion: number
     [OLDER_NAME],
   );
   if (rows.length === 0) return;
+  // It is read last, because this login may lack the right, which `migrate` explains or repairs afterwards.
+  if (schemaVersion >= SETTINGS_VERSION && (await hasRequiredLevel(db))) return;
   throw new Error(
     `Nothing was migrated, because an API or worker that is too old for the new schema is connected: ${rows.map(inWords).join(', ')}. ` +
       'Stop each of them, and try again. If none is left, a pooler may have kept its name: restart the pooler.',

@@ -20,6 +20,7 @@ const VERSIONS = {
   'the oldest release': { orders: 6, payment: 1, inventory: 2 },
   '0.6.0': { orders: 25, payment: 9, inventory: 5 },
   '0.7.0': { orders: 28, payment: 9, inventory: 5 },
+  'this build': { orders: Infinity, payment: Infinity, inventory: Infinity },
 };
 type Release = keyof typeof VERSIONS;
 
@@ -69,6 +70,12 @@ describe('the rights to the tables after migrate', () => {
   async function breakWith070(name: DatabaseName, from: Release = '0.6.0'): Promise<void> {
     await migrateTo(from, name, 'owner');
     await migrateTo('0.7.0', name, 'superuser');
+  }
+
+  /** No migration is left to run, and the administrator owns every table since the oldest release. */
+  async function breakAll(name: DatabaseName): Promise<void> {
+    await migrateTo('the oldest release', name, 'owner');
+    await migrateTo('this build', name, 'superuser');
   }
 
   /** The tables of the schema that the owner fails to read or write. The shop's own is always among them. */
@@ -121,8 +128,8 @@ describe('the rights to the tables after migrate', () => {
       }
 
       const result = login === 'superuser' ? 'are repaired' : 'it prints the repair';
-      it(`${name} that 0.7.0 has broken, migrated as ${login}: ${result}`, async () => {
-        await breakWith070(name, 'the oldest release');
+      it(`${name} that an administrator owns, migrated as ${login}: ${result}`, async () => {
+        await breakAll(name);
         assert.notDeepEqual(await unusable(), ['customers']);
 
         const error = await migrate(name, urlOf(login)).then(() => undefined, String);
@@ -134,8 +141,8 @@ describe('the rights to the tables after migrate', () => {
       });
     }
 
-    it(`doctor names the tables of ${name} that 0.7.0 has broken, and its cure works`, async () => {
-      await breakWith070(name, 'the oldest release');
+    it(`doctor names the tables of ${name} that an administrator owns, and its cure works`, async () => {
+      await breakAll(name);
       const tables = (await unusable()).filter((table) => table !== 'customers');
 
       const { state, detail, todo } = await doctorOn(name);
@@ -147,6 +154,20 @@ describe('the rights to the tables after migrate', () => {
       );
       await database.pool.query(statementsIn(todo));
       assert.equal((await doctorOn(name)).state, 'ok');
+    });
+  }
+
+  for (const name of ['orders', 'payment'] as const) {
+    it(`says who can run a migration of ${name} that changes an administrator’s object`, async () => {
+      await breakWith070(name, 'the oldest release');
+
+      await assert.rejects(
+        migrate(name, urlOf('owner')),
+        /Run migrate with the login .* as an administrator/,
+      );
+
+      await migrate(name, urlOf('superuser'));
+      assert.deepEqual(await unusable(), ['customers']);
     });
   }
 
