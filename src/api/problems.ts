@@ -57,7 +57,7 @@ export const API_PROBLEMS = problemTypes({
     status: 409,
     title: 'This compensation does not need an operator',
     detail:
-      'Only a compensation whose compensationState is "stuck" can be retried or resolved, and only until an operator has resolved it. An order with money-kept takes a resolve of the step payment, or a refund.',
+      'Only a compensation whose compensationState is "stuck" can be retried or resolved, and only until an operator has resolved it. One that a resolve holds takes only liftHold or paidOutside. An order with money-kept takes a resolve of the step payment, or a refund.',
   },
   'order-not-refundable': {
     status: 409,
@@ -97,7 +97,7 @@ export const API_PROBLEMS = problemTypes({
     status: 409,
     title: 'This refund does not need an operator',
     detail:
-      'Only a step whose state is "stuck" can be retried or resolved, and only until an operator has resolved it. To resolve the next step with the same "why", name it in "step".',
+      'Only a step whose state is "stuck" can be retried or resolved, and only until an operator has resolved it. One that a resolve holds takes only liftHold or paidOutside. To resolve the next step with the same "why", name it in "step".',
   },
   'paid-outside-refused': {
     status: 409,

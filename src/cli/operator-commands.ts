@@ -10,7 +10,11 @@ import { EXIT_CODES_HELP } from './exit-codes.js';
 import type { ExplainOptions } from './explain/explain.js';
 import { retry, retryOrResolve } from './orders/ops.js';
 import type { RetryOptions } from './orders/ops.js';
-import { addStuckRefundCommands, paidOutsideOption } from './orders/refund-commands.js';
+import {
+  addStuckRefundCommands,
+  liftHoldOption,
+  paidOutsideOption,
+} from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
 import { addStockCommands } from './stock/command.js';
 
@@ -101,6 +105,7 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
         .argParser(parseStep),
     )
     .option('-u, --user <id>', 'with --all: only orders of this user')
+    .addOption(liftHoldOption())
     .action((order: string | undefined, step: StepName | undefined, options: RetryOptions) =>
       run(options, (context) => retry(context, order, step, options)),
     );

@@ -2,6 +2,7 @@
 import { isAddedStep } from '../domain/added-steps.js';
 import type { Attention } from '../domain/attention.js';
 import { amountDisputed, rulesOutRefunds } from '../domain/dispute.js';
+import { HELD_BECAUSE } from '../domain/failures.js';
 import type { OrderMoney } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
@@ -47,10 +48,11 @@ export function stoppedAdvice({
 
 /** What a resolve does. `instructions.ts` says what follows. */
 export const BEFORE_RESOLVE =
-  'This stops all further attempts, and you cannot reverse it. It moves no money or stock: afterwards you are told what to do.';
+  'This stops all further attempts. It moves no money or stock: afterwards you are told what to do. Money that goes through the provider counts once the provider shows it. You cannot reverse any other resolve.';
 
 /** Why a call is stuck. */
 export function whyStuck(step: string, lastError: string | undefined): string {
+  if (lastError === HELD_BECAUSE.oldAttempt) return lastError;
   const service = isAddedStep(step)
     ? `The service of ${shopNameOf(step)}`
     : `The ${step === 'payment' || step === 'refund' ? 'payment' : 'inventory'} service`;
@@ -115,21 +117,19 @@ export function partialPaymentAdvice(
   return `The dispute rules out a refund, but leaves ${formatMoney(rest, currency)} owed. To return that, first resolve the payment as paid outside the provider.`;
 }
 
-/** Whether the refund waits for an operator because someone has refunded its amount at the provider. */
-export const mayBeDuplicate = ({
-  warning,
-  steps = [],
-  providerRefundId,
-}: RefundAtProvider): boolean =>
-  warning !== undefined &&
-  providerRefundId === undefined &&
-  steps.some(({ name, state }) => name === 'refund' && state === 'stuck');
-
 export const RETRY_PAYS_BOTH =
-  'Someone has refunded the same amount at the provider. With this retry, the customer gets both refunds.';
+  'With this retry, the customer gets this refund in addition to those that were made at the provider.';
 
-interface RefundAtProvider {
-  readonly steps?: readonly Pick<StepRecord, 'name' | 'state'>[];
-  readonly warning?: string;
-  readonly providerRefundId?: string;
+/** For a retry that has not named all refunds that were made at the provider. Undefined for any other. */
+export function stillStopped(
+  { stoppedBy = [] }: { readonly stoppedBy?: readonly string[] },
+  named: readonly string[] = [],
+): string | undefined {
+  const ids = stoppedBy.filter((id) => !named.includes(id));
+  return ids.length > 0
+    ? `The refund is not sent, because someone has refunded at the provider since it was requested (${ids.join(', ')}).`
+    : undefined;
 }
+
+export const BEFORE_LIFT =
+  'This lifts the hold, and sends the call. First make sure that the operator of the resolve is not refunding it.';

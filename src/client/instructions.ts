@@ -7,7 +7,7 @@ import { isLive, totalOf } from '../domain/money-facts.js';
 import { isKnownCharged } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
 import { partialCaptureAdvice } from '../domain/partial-capture.js';
-import { isLeftToOperator } from '../domain/refund-totals.js';
+import { amountLeftOf, isLeftToOperator } from '../domain/refund-totals.js';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.js';
 import { shopNameOf } from './order.js';
 
@@ -40,9 +40,31 @@ export const resolvesOf = ({
 /** Once a resolve is stored, the API rejects any other action on the step. */
 export const hasResolve = (step: StepDocument): boolean => resolvesOf(step).length > 0;
 
+const TAKES_EFFECT = 'The resolve takes effect by itself once the provider shows the money.';
+
+/** What to do about a call that a resolve holds. */
+function holdInstruction(
+  { amountDue, outcomeUnknown, paymentUnread }: NonNullable<StepDocument['hold']>,
+  currency: string,
+  dispute: OrderDocument['dispute'] | undefined,
+): string {
+  if (amountDue === undefined) return WAIT;
+  if (amountDue === 0)
+    return `Pay nothing: the provider holds no more money for it. ${TAKES_EFFECT}`;
+  const amount = formatMoney(amountDue, currency);
+  if (rulesOutRefunds(dispute))
+    return `Resolve it as paid outside the provider, before you pay the ${amount} that the dispute has left. The provider refunds no disputed payment.`;
+  const pay =
+    outcomeUnknown || paymentUnread
+      ? `Check the provider first: a call may have refunded it. Once the payment service is healthy, look for such a refund, even a pending one, and for a dispute. Refund what they have left of these ${amount} in the provider's dashboard, ${UNLESS_PAID}.`
+      : `Pay ${amount} now, as a refund in the provider's dashboard, ${UNLESS_PAID}. Only the operator who resolved it pays.`;
+  return `${pay} ${TAKES_EFFECT} To pay by other means, first resolve it as paid outside the provider.`;
+}
+
 /** @returns undefined if no operator has taken the compensation over, or if only `keptAdvice` applies. */
 export function compensationInstruction(step: StepDocument, facts: OrderFacts): string | undefined {
-  const { amountKept } = facts.order;
+  const { amountKept, currency, dispute } = facts.order;
+  if (step.hold) return holdInstruction(step.hold, currency, dispute);
   const state = step.compensationState;
   if (state !== 'resolved' && !hasResolve(step)) return undefined;
   if (state !== 'resolved' && state !== 'done') return WAIT;
@@ -105,7 +127,8 @@ export function refundInstruction(
   refund: RefundDocument,
   facts: Partial<OrderFacts>,
 ): string | undefined {
-  const { state } = step;
+  const { state, hold } = step;
+  if (hold) return holdInstruction(hold, refund.currency, facts.order?.dispute);
   const isOver = state === 'resolved' || state === 'unknown';
   if (!isOver && !hasResolve(step)) return undefined;
   if (!isOver && state !== 'done' && state !== 'refused') return WAIT;
@@ -126,6 +149,8 @@ function moneyInstruction(
   if (step.state === 'done' && !hasFailed) return REFUNDED;
   // A refund that was made at the provider has a warning only while it is pending.
   if (providerRefundId !== undefined && failureCode === null) return warning ? PENDING : REFUNDED;
+  const amountLeft = amountLeftOf(refund);
+  if (amountLeft !== undefined) return restInstruction(amountLeft, step, refund, order);
   const others = refunds.filter((one) => one.refundId !== refund.refundId && isLive(one));
   const left = (order?.amount ?? Infinity) - totalOf(others);
   const amount = formatMoney(refund.amount, refund.currency);
@@ -147,6 +172,20 @@ function moneyInstruction(
   if (left < refund.amount)
     return `Check the order's other refunds first: with these ${amount}, they add up to more than the charge.`;
   return overlapInstruction(refund, others) ?? payInstruction(amount, step, order);
+}
+
+/** For a resolve of which the provider had shown a part or all. */
+function restInstruction(
+  amountLeft: number,
+  step: StepDocument,
+  { status, warning, currency }: RefundDocument,
+  order: OrderDocument | undefined,
+): string {
+  if (status === 'failed') return warning ?? OWED_AGAIN;
+  if (amountLeft === 0) return rulesOutRefunds(order?.dispute) ? DISPUTED : REFUNDED;
+  if (amountDisputed(order?.dispute) >= (order?.amount ?? Infinity)) return DISPUTED;
+  const amount = formatMoney(amountLeft, currency);
+  return step.outcomeUnknown ? checkProvider(amount) : payInstruction(amount, step, order);
 }
 
 const hasWonPart = (order: OrderDocument | undefined): boolean =>

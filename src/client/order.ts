@@ -2,7 +2,7 @@ import { declaredNameOf, isShopStep } from '../domain/added-steps.js';
 import type { CancelCause } from '../domain/money-gone.js';
 import { isHold } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
-import type { OrderDocument, StepDocument } from '../orders/documents.js';
+import type { ActionDocument, OrderDocument, StepDocument } from '../orders/documents.js';
 import { isFinal, isWaiting } from '../saga/model/index.js';
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
 import { labelsOf } from '../workflows/order-saga.js';
@@ -32,8 +32,10 @@ const CAUSE_TEXTS: Readonly<Record<string, string>> = {
 export const causeText = (cause: string): string => CAUSE_TEXTS[cause] ?? cause;
 
 /** An operator's action, with which way the money goes if they said so. */
-export const actionOf = (one: Intervention & { readonly paidOutside?: boolean }): string =>
-  one.paidOutside ? `${one.action} (paid outside)` : one.action;
+export function actionOf(one: ActionDocument): string {
+  if (one.inAdditionTo) return `${one.action} (in addition to ${one.inAdditionTo.join(', ')})`;
+  return one.paidOutside ? `${one.action} (paid outside)` : one.action;
+}
 
 /** A step's state, or `waiting` while it waits for an outside event. */
 export const stateOf = (step: StepRecord | undefined): string =>

@@ -11,6 +11,16 @@ export const FAILURES = {
   stepRejected: 'StepRejected',
   /** The service rejects a compensation, which then needs an operator. */
   undoRefused: 'UndoRefused',
-  /** A refund was not sent, because the provider has a new dashboard refund of its amount. */
+  /** A refund was not sent, because the provider has a new dashboard refund. */
   possibleDuplicate: 'PossibleDuplicate',
+  /** A call that returns money was not sent, because a resolve holds it, or its last attempt is old. */
+  callHeld: 'CallHeld',
+} as const;
+
+/** The errors of a held call. They stay in the step's `lastError`. */
+export const HELD_BECAUSE = {
+  resolve:
+    'Not sent: an operator has resolved it, and it waits for the provider to show the money.',
+  oldAttempt:
+    'Not sent: its last attempt is over an hour old, so this data may be from a backup. First repeat any resolves that a restore has lost, and then retry it.',
 } as const;

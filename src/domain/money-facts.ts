@@ -16,6 +16,16 @@ export interface SettledRefund extends Settlement {
   readonly refundId: string;
 }
 
+/** A resolve that waits for the provider to show its money. Until then it keeps the call from being sent. */
+export interface Hold extends Omit<Intervention, 'action' | 'terms'> {
+  /** What is still to pay. It is absent while an attempt may be in flight. */
+  readonly amountDue?: number;
+  readonly outcomeUnknown?: true;
+  readonly paymentUnread?: true;
+  /** Set once the resolve takes effect. The hold can then no longer be lifted. */
+  readonly terms?: object;
+}
+
 /** The payment service's latest view, as it is stored with an order. */
 export interface PaymentRecord {
   readonly view: PaymentView;
@@ -52,6 +62,9 @@ export interface OwnRefund {
   readonly state: string | undefined;
   /** The operator's resolve of the refund step. It counts only once the state is `resolved`. */
   readonly resolve?: Intervention | undefined;
+  readonly hold?: Hold | undefined;
+  /** The provider's ids of the dashboard refunds that an operator has declared to be other money. */
+  readonly inAdditionTo?: readonly string[];
   readonly createdAt: Date;
 }
 
@@ -135,12 +148,27 @@ export function dashboardRefundsSince(record: PaymentRecord | null, since: Date)
     );
 }
 
-/** The dashboard refunds that may be the same money as an own one: they are of its amount, and came after it. */
+/** The dashboard refunds that may be an own one's money: they came after it, and no operator has ruled them out. */
+export const dashboardRefundsFor = (
+  { createdAt, inAdditionTo = [] }: OwnRefund,
+  record: PaymentRecord | null,
+): ReportedRefund[] =>
+  dashboardRefundsSince(record, createdAt).filter(({ id }) => !inAdditionTo.includes(id));
+
+/** Those of them that have its amount. */
 export const dashboardRefundsLike = (
   own: OwnRefund,
   record: PaymentRecord | null,
 ): ReportedRefund[] =>
-  dashboardRefundsSince(record, own.createdAt).filter(({ amount }) => amount === own.amount);
+  dashboardRefundsFor(own, record).filter(({ amount }) => amount === own.amount);
+
+/** The live dashboard refunds that keep an own one from being sent. A repeat of a sent refund only asks for its state. */
+export function refundsThatStop(own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] {
+  const isUnsent = own.amount > 0 && isLive(own) && !isEnded(own);
+  return isUnsent && refundUnder(own.key, record?.view) === undefined
+    ? dashboardRefundsFor(own, record).filter(isLive)
+    : [];
+}
 
 export const refundUnder = (
   key: string,

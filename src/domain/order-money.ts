@@ -16,9 +16,17 @@ import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
 import { isCompensationRejected, withRejection } from './outdated-view.js';
 import type { OrderDispute, ReportedRefund } from './payment-contract.js';
-import { coversOf, totalByOperator } from './resolve-covers.js';
+import { coversOf, restOf, totalByOperator } from './resolve-covers.js';
 import type { Cover, Covers } from './resolve-covers.js';
 import { termsOf } from './resolve-terms.js';
+
+/** A refund that no own one accounts for. Its amount leaves out the parts that resolves have taken. */
+export interface OtherRefund extends ReportedRefund {
+  /** The id of the own refund that has released this part of its money. */
+  readonly partOf?: string;
+  /** An operator has paid it, and the provider does not know it. */
+  readonly isOutside?: true;
+}
 
 export interface Money {
   /** What the provider has paid back, plus a confirmed order's refunds that an operator settled. */
@@ -36,7 +44,7 @@ export interface Money {
   /** Maps the id of an own refund to the provider's refund that is the same money. */
   readonly matched: ReadonlyMap<string, ReportedRefund>;
   /** The provider's other refunds, the compensation's included. */
-  readonly others: readonly ReportedRefund[];
+  readonly others: readonly OtherRefund[];
   readonly covers: Covers;
 }
 
@@ -52,9 +60,10 @@ export function moneyOf(
   const dispute = record?.view.dispute ?? null;
 
   const live = refunds.filter(isLive);
-  const shareOf = (one: OwnRefund): Share =>
-    shareOfRefund(one, covers.refunds.get(one.id), matched.get(one.id));
-  const totalIn = (share: Share): number => totalOf(live.filter((one) => shareOf(one) === share));
+  const sharesOf = (one: OwnRefund): Shares =>
+    sharesOfRefund(one, covers.refunds.get(one.id), matched.get(one.id));
+  const totalIn = (share: Share): number =>
+    live.reduce((sum, one) => sum + (sharesOf(one)[share] ?? 0), 0);
   const [ownPaid, ownPending, byOperator] = [
     totalIn('paid'),
     totalIn('pending'),
@@ -63,7 +72,7 @@ export function moneyOf(
   // The provider may pay a refund although its call was rejected, or an operator has taken it over.
   const isGivenUp = (one: OwnRefund): boolean =>
     one.state === 'refused' ||
-    (one.state === 'resolved' && (!isLive(one) || shareOf(one) === 'by operator'));
+    (one.state === 'resolved' && (!isLive(one) || sharesOf(one)['by operator'] === one.amount));
   const paidAnyway = totalOf(
     refunds.filter((one) => isGivenUp(one) && matched.get(one.id)?.status === 'succeeded'),
   );
@@ -76,8 +85,10 @@ export function moneyOf(
         refundUnder(key, record?.view)?.status === 'succeeded',
     ),
   );
-  const settled = totalByOperator(covers.settlements);
-  const othersPaid = paidAnyway + totalOf(others.filter(({ status }) => status === 'succeeded'));
+  const outside = totalOf(others.filter(({ isOutside }) => isOutside));
+  const settled = totalByOperator(covers.settlements) + outside;
+  const othersPaid =
+    paidAnyway + totalOf(others.filter(({ status }) => status === 'succeeded')) - outside;
   const othersPending = totalOf(others.filter(({ status }) => status === 'pending'));
   const facts = { dispute, matched, others, covers };
 
@@ -126,13 +137,36 @@ function matchRefunds(
   const taken = new Set(matched.values());
   const others = (record?.view.providerRefunds ?? [])
     .filter((one) => !taken.has(one) && !refunds.some(({ key }) => key === one.refundKey))
-    .map((one): ReportedRefund => {
+    .flatMap((one): ReportedRefund | [] => {
+      const amount = restOf(one, covers.refunds.values());
+      if (amount !== one.amount) return amount > 0 ? { ...one, amount } : [];
       if (record === null || !one.isCompensation) return one;
       if (one.status === 'pending' && isRefundedSince(order, record))
         return { ...one, status: 'succeeded', pendingReason: null };
       return withRejection(one, isCompensationRejected(order, one, record.view), record.seenAt);
     });
-  return { matched, others };
+  const released = [...covers.refunds].flatMap(([id, cover]) => releasedBy(id, cover));
+  return { matched, others: [...others, ...released] };
+}
+
+/** The money that has reached the customer for a resolve, although it is no longer that refund's. */
+function releasedBy(
+  partOf: string,
+  { isReleased, parts = [], byOperator, resolve }: Cover,
+): OtherRefund[] {
+  if (!isReleased) return [];
+  const outside: OtherRefund = {
+    id: 'outside',
+    refundKey: null,
+    isCompensation: false,
+    isOutside: true,
+    amount: byOperator,
+    status: 'succeeded',
+    pendingReason: null,
+    failureCode: null,
+    createdAt: resolve?.at ?? '',
+  };
+  return [...parts, outside].filter(({ amount }) => amount > 0).map((one) => ({ ...one, partOf }));
 }
 
 /** Whether the compensation has refunded the payment since the view was read. */
@@ -142,16 +176,26 @@ const isRefundedSince = (order: OrderFacts, record: PaymentRecord | null): boole
 /** Where the money of an own refund is, unless that has failed. */
 type Share = 'paid' | 'pending' | 'by operator' | 'disputed';
 
-function shareOfRefund(
+type Shares = Partial<Record<Share, number>>;
+
+function sharesOfRefund(
   own: OwnRefund,
   cover: Cover | undefined,
   reported: ReportedRefund | undefined,
-): Share {
-  if (cover?.byOperator) return 'by operator';
-  if (cover?.dispute) return 'disputed';
+): Shares {
+  const { amount } = own;
+  if (cover?.parts && !cover.isReleased) {
+    const { parts, disputed = 0, byOperator } = cover;
+    const paid = totalOf(parts.filter(({ status }) => status === 'succeeded'));
+    return { paid, pending: totalOf(parts) - paid, disputed, 'by operator': byOperator };
+  }
+  // A refund that has released its money is about to fail, unless its own call has paid.
+  if (cover?.isReleased && reported?.refundKey !== own.key) return {};
+  if (cover?.byOperator) return { 'by operator': amount };
+  if (cover?.dispute) return { disputed: amount };
   return reported?.status === 'succeeded' || (cover === undefined && isEnded(own))
-    ? 'paid'
-    : 'pending';
+    ? { paid: amount }
+    : { pending: amount };
 }
 
 /** How much of the money that the provider holds is not covered by a resolve of the compensation. */

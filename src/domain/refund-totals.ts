@@ -7,6 +7,10 @@ import type { RefundStatus } from './refund.js';
 
 export type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
 
+interface RefundCall extends Call {
+  readonly interventions?: readonly { readonly action: string; readonly amountLeft?: number }[];
+}
+
 export interface RefundedOrder {
   readonly status: SagaStatus;
   readonly amountRefunded?: number;
@@ -21,7 +25,7 @@ export interface RefundMoney {
   readonly providerRefundId?: string;
   readonly failureCode?: string | null;
   readonly warning?: string;
-  readonly steps?: readonly Call[];
+  readonly steps?: readonly RefundCall[];
 }
 
 export type RefundState = Omit<RefundMoney, 'amount'>;
@@ -56,20 +60,29 @@ export function refundTotals(
   const inDoubt = Math.min(amountRefunded, totalOf(doubtful) - followed);
   // With a warning, a resolve follows a pending refund or a dispute, and is not in `amountRefunded`.
   const counted = refunds.filter((one) => isPaid(one) && !isInDoubt(one) && !one.warning);
-  const byOperator = Math.min(amountRefunded, totalOf(counted.filter(isLeftToOperator)));
+  const partly = refunds.filter((one) => isPaid(one) && !isInDoubt(one) && amountLeftOf(one));
+  const wholly = counted.filter((one) => isLeftToOperator(one) && !partly.includes(one));
+  const left = partly.reduce((sum, one) => sum + (amountLeftOf(one) ?? 0), totalOf(wholly));
+  const byOperator = Math.min(amountRefunded, left);
   const certain = totalOf(counted.filter((one) => !isLeftToOperator(one)));
   // `amountRefunded` is capped at the charge, so it may not include all that is unsure.
   const refunded = Math.max(
     amountRefunded - inDoubt - byOperator,
     Math.min(amountRefunded, certain),
   );
-  const disputed = totalOf(refunds.filter((one) => isLeftToOperator(one) && one.warning));
+  const disputed = totalOf(
+    refunds.filter((one) => isLeftToOperator(one) && one.warning && !amountLeftOf(one)),
+  );
   const beyondDispute = Math.max(0, disputed - amountDisputed(order.dispute));
   return { refunded, pending, byOperator: byOperator + beyondDispute, inDoubt };
 }
 
-const callOf = ({ steps }: RefundState): Call | undefined =>
+const callOf = ({ steps }: RefundState): RefundCall | undefined =>
   steps?.find(({ name }) => name === 'refund');
+
+/** What the provider had not paid when a held resolve took effect. Undefined for any other refund. */
+export const amountLeftOf = (refund: RefundState): number | undefined =>
+  callOf(refund)?.interventions?.findLast(({ action }) => action === 'resolve')?.amountLeft;
 
 /** A refund stays pending while its restock is open, although the money has left. */
 function isPaid(refund: RefundMoney): boolean {
@@ -89,11 +102,15 @@ export function isStuck(refund: RefundMoney): boolean {
 
 /** Whether a resolve has made the refund an operator's job. The order cannot tell whether they have paid. */
 export const isLeftToOperator = (refund: RefundState): boolean =>
-  isLive(refund) && callOf(refund)?.state === 'resolved' && !hasProviderRefund(refund);
+  isLive(refund) &&
+  callOf(refund)?.state === 'resolved' &&
+  !hasProviderRefund(refund) &&
+  amountLeftOf(refund) !== 0;
 
 function isInDoubt(refund: RefundMoney): boolean {
   const call = callOf(refund);
-  const isAtProvider = hasProviderRefund(refund) && !refund.warning;
+  const isAtProvider =
+    (hasProviderRefund(refund) && !refund.warning) || amountLeftOf(refund) !== undefined;
   return (
     !isAtProvider && isPaid(refund) && (call?.state === 'unknown' || call?.outcomeUnknown === true)
   );

@@ -10,6 +10,7 @@
  *   that is sent through Temporal alone gets the stored view.
  * - A cover says how a resolve counts. Its part "by operator" counts as returned, although the provider does not report it.
  * - A linked refund is the provider's refund that is the same money as a resolve.
+ * - A held resolve waits for the provider to show its money. Its terms then say which parts of that money are its own.
  */
 import type { Intervention } from '../saga/model/index.js';
 import { amountDisputed, rulesOutRefunds } from './dispute.js';
@@ -28,7 +29,7 @@ import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from './money-f
 import { isKnownCharged } from './money-statement.js';
 import type { PaymentView, ReportedRefund } from './payment-contract.js';
 import { followsOwnCall, termsOf } from './resolve-terms.js';
-import type { ResolveTerms } from './resolve-terms.js';
+import type { PaidBy, ResolveTerms } from './resolve-terms.js';
 
 /** How one resolve counts. */
 export interface Cover {
@@ -40,6 +41,12 @@ export interface Cover {
   readonly linked?: ReportedRefund | undefined;
   /** The state of the dispute, if one had taken the refund's money back. */
   readonly dispute?: 'stands' | 'won';
+  /** How much of the refund that dispute had taken. */
+  readonly disputed?: number;
+  /** The dashboard refunds that a held resolve has taken, each with the amount of its part. */
+  readonly parts?: readonly ReportedRefund[];
+  /** The parts and what the operator has paid are no longer this refund's money, and count as refunds of their own. */
+  readonly isReleased?: boolean;
 }
 
 export interface Covers {
@@ -56,15 +63,14 @@ export function coversOf(
   record: PaymentRecord | null,
 ): Covers {
   const reported = providerRefundsOf(record);
-  const taken = new Set<ReportedRefund>();
+  const resolved = refunds.filter(isResolved);
+  const partIds = new Set(
+    resolved.flatMap((one) => paidByOf(one)?.refunds ?? []).map(({ id }) => id),
+  );
+  const taken = new Set(reported.filter(({ id }) => partIds.has(id)));
   const payment = paymentStepOf(order);
   return {
-    refunds: new Map(
-      refunds
-        .filter(isResolved)
-        .sort(byLinkOrder)
-        .map((one) => [one.id, ofRefund(one)]),
-    ),
+    refunds: new Map(resolved.sort(byLinkOrder).map((one) => [one.id, ofRefund(one)])),
     compensation:
       payment?.compensationState === 'resolved' ? ofCompensation(resolveOf(payment)) : undefined,
     settlements: [...(record?.settlements ?? []), ...(order.settledRefunds ?? [])].map(
@@ -89,6 +95,7 @@ export function coversOf(
       const linked = link(candidates.filter(isLive));
       return { resolve, linked, byOperator: linked?.status === 'succeeded' ? 0 : amount };
     }
+    if (terms.paidBy) return ofParts(own, terms, terms.paidBy);
     if (!followsOwnCall(terms)) return { resolve, byOperator: amount };
 
     const { view, paidOutside } = terms;
@@ -102,11 +109,42 @@ export function coversOf(
     );
     if (linked !== undefined) return { resolve, linked, byOperator: 0 };
     if (!wasDisputed) return { resolve, byOperator: amount };
+    return { resolve, byOperator: 0, dispute: disputeSince(view), disputed: amount };
+  }
+
+  function ofParts(own: OwnRefund, { view }: ResolveTerms, paidBy: PaidBy): Cover {
+    const { resolve } = own;
+    const { disputed, outside } = paidBy;
     // After a restore, the stored view can be older than the resolve.
-    const isCurrent = record !== null && record.view.version >= (view?.version ?? 0);
+    const known = [...reported, ...(view?.providerRefunds ?? [])];
+    const parts = paidBy.refunds.flatMap(({ id, amount }) => {
+      const whole = known.find((one) => one.id === id);
+      return whole ? { ...whole, amount } : [];
+    });
+    const sent = reported.find((one) => one.refundKey === own.key && wasLive(one));
+    if (sent) return { resolve, linked: sent, byOperator: 0, parts, isReleased: true };
+
+    const dispute = disputed > 0 ? disputeSince(view) : undefined;
+    const cover = { resolve, byOperator: outside, parts, ...(dispute && { dispute, disputed }) };
+    const failed = parts.find((one) => !isLive(one));
+    if (failed || dispute === 'won' || !isLive(own))
+      return { ...cover, linked: failed, isReleased: true };
+    const isAllRefunded = outside === 0 && disputed === 0;
+    const slowest = parts.find(({ status }) => status === 'pending') ?? parts[0];
+    return { ...cover, linked: isAllRefunded ? slowest : undefined };
+  }
+
+  function wasLive(one: ReportedRefund): boolean {
+    const seen = record?.seenAt ?? {};
+    return isLive(one) || `${one.id}:pending` in seen || `${one.id}:succeeded` in seen;
+  }
+
+  /** After a restore, the stored view can be older than the resolve. */
+  function disputeSince(then: PaymentView | null): 'stands' | 'won' {
+    const isCurrent = record !== null && record.view.version >= (then?.version ?? 0);
     const isWon =
       isCurrent && record.view.dispute !== null && !rulesOutRefunds(record.view.dispute);
-    return { resolve, byOperator: 0, dispute: isWon ? 'won' : 'stands' };
+    return isWon ? 'won' : 'stands';
   }
 
   function ofCompensation(resolve: Intervention | undefined): Cover {
@@ -137,7 +175,7 @@ export function coversOf(
 /** What the provider held of a compensated payment at a resolve, without the money that was pending or disputed. */
 export function heldAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): number {
   const isCharged = isKnownCharged(order.steps ?? []) || (view === null && paidOutside);
-  const charged = Math.max(view?.amountCharged ?? 0, isCharged ? order.input.amountMinor : 0);
+  const charged = view?.amountCharged || (isCharged ? order.input.amountMinor : 0);
   return Math.max(
     0,
     charged - totalOf(view?.providerRefunds.filter(isLive) ?? []) - amountDisputed(view?.dispute),
@@ -148,6 +186,11 @@ export function heldAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): 
 export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
   return dispute === 'won' ? 'charge_disputed' : failureCodeOf(linked);
 }
+
+/** What is left of a provider's refund after the parts that resolves have taken. */
+export const restOf = (refund: ReportedRefund, covers: Iterable<Cover>): number =>
+  refund.amount -
+  totalOf([...covers].flatMap(({ parts = [] }) => parts).filter(({ id }) => id === refund.id));
 
 export const totalByOperator = (covers: readonly Cover[]): number =>
   covers.reduce((sum, { byOperator }) => sum + byOperator, 0);
@@ -177,6 +220,9 @@ function byLinkOrder(one: OwnRefund, other: OwnRefund): number {
     resolve && termsOf(resolve) ? Date.parse(resolve.at) : 0;
   return timeOf(one) - timeOf(other);
 }
+
+const paidByOf = ({ state, resolve }: OwnRefund): PaidBy | undefined =>
+  state === 'resolved' ? termsOf(resolve)?.paidBy : undefined;
 
 /** An operator may also have paid for a refund whose result is lost. */
 const isResolved = (own: OwnRefund): boolean =>

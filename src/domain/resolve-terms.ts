@@ -14,18 +14,43 @@ export interface ResolveTerms {
    * but some stored resolves lack it.
    */
   readonly followsCall?: true;
+  /** What has paid a refund whose resolve was held. */
+  readonly paidBy?: PaidBy;
 }
+
+export interface PaidBy {
+  /** The provider's id of each dashboard refund, and how much of it. */
+  readonly refunds: readonly { readonly id: string; readonly amount: number }[];
+  readonly disputed: number;
+  /** The rest, which the operator returns outside the provider. */
+  readonly outside: number;
+}
+
+export const termsFor = (
+  payment: { readonly view: PaymentView } | null,
+  isStale: boolean,
+  paidOutside: boolean,
+): ResolveTerms => ({
+  view: payment?.view ?? null,
+  ...(isStale && { isStale }),
+  ...(paidOutside && { paidOutside, followsCall: true }),
+});
 
 /** Anyone with access to Temporal can send a signal, so terms in another form count as none. */
 export function termsOf(resolve: Intervention | undefined): ResolveTerms | undefined {
-  const { view } = Object(resolve?.terms) as { readonly view?: unknown };
+  const { view, paidBy } = Object(resolve?.terms) as Record<string, unknown>;
   const { amountCharged, providerRefunds } = Object(view) as Record<string, unknown>;
-  const isView =
-    Number.isSafeInteger(amountCharged) &&
-    Array.isArray(providerRefunds) &&
-    providerRefunds.every((one: { amount?: unknown } | null) => Number.isSafeInteger(one?.amount));
-  return view === null || isView ? (resolve?.terms as ResolveTerms) : undefined;
+  const { refunds, disputed, outside } = Object(paidBy) as Record<string, unknown>;
+  const isView = view === null || (isAmount(amountCharged) && hasAmounts(providerRefunds));
+  const isPaidBy =
+    paidBy === undefined || (hasAmounts(refunds) && isAmount(disputed) && isAmount(outside));
+  return isView && isPaidBy ? (resolve?.terms as ResolveTerms) : undefined;
 }
+
+const isAmount = (value: unknown): boolean => Number.isSafeInteger(value);
+
+const hasAmounts = (list: unknown): boolean =>
+  Array.isArray(list) && list.every((one: { amount?: unknown } | null) => isAmount(one?.amount));
 
 export const isPaidOutside = (resolve: Intervention | undefined): boolean =>
   termsOf(resolve)?.paidOutside === true;

@@ -41,7 +41,7 @@ export function resolvedOf(
         name: `the refund ${refund.id}`,
         requestedAt: refund.createdAt,
         related,
-        isRepeatable: isLive(refund),
+        isRepeatable: isLive(refund) && cover.parts === undefined,
         hasCall: true,
       },
     ];

@@ -5,7 +5,7 @@ import type { OwnRefund, PaymentRecord } from './money-facts.js';
 import type { PaymentView } from './payment-contract.js';
 import { amountsOfView, netOf } from './provider-amounts.js';
 import type { Amounts } from './provider-amounts.js';
-import { sameIn, totalByOperator } from './resolve-covers.js';
+import { restOf, sameIn, totalByOperator } from './resolve-covers.js';
 import { termsOf } from './resolve-terms.js';
 import { resolvedOf } from './resolved.js';
 import type { DatedOrder, Resolved } from './resolved.js';
@@ -53,5 +53,5 @@ function unlinkedRefunds(record: PaymentRecord, all: readonly Resolved[]): numbe
       dashboardRefundsSince(record, due.requestedAt).filter((one) => !sameIn(viewOf(due), one)),
     )
     .filter((one) => isLive(one) && !all.some(({ linked }) => linked === one));
-  return totalOf([...new Set(candidates)]);
+  return [...new Set(candidates)].reduce((sum, one) => sum + restOf(one, all), 0);
 }

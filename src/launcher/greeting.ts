@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { isFromFile } from '../platform/config.js';
 import { paymentWarning } from '../platform/payment-config.js';
 import { urlWarnings } from '../platform/postgres/url.js';
+import { shellWord } from '../util/shell-word.js';
 import type { StackSettings } from './environment.js';
 import { passwordFile } from './postgres/place.js';
 import { PROCESSES } from './stack-file.js';
@@ -83,7 +84,7 @@ function exampleOrder({ config, env }: StackSettings, api: string): readonly str
   const authorization =
     token === undefined
       ? '"Authorization: Bearer $ORDER_SAGA_TOKEN"'
-      : quoted(`Authorization: Bearer ${token}`);
+      : shellWord(`Authorization: Bearer ${token}`);
   const testMethod = provider === 'stripe' ? 'pm_card_visa' : 'pm_ok';
   const body = {
     userId: 'user-1',
@@ -100,7 +101,7 @@ function exampleOrder({ config, env }: StackSettings, api: string): readonly str
       : 'Place an order:',
     `  curl -i ${api}/orders -H ${authorization} ` +
       `-H 'Content-Type: application/json' -H 'Idempotency-Key: ${randomUUID()}' ` +
-      `-d ${quoted(JSON.stringify(body))}`,
+      `-d ${shellWord(JSON.stringify(body))}`,
   ];
 }
 
@@ -122,9 +123,4 @@ export function alreadyRunning(
     `Stop it with ctrl-c in its terminal, or with: kill ${launcherPid}`,
     'To run a second stack, set another DATA_DIR and other ports.',
   ];
-}
-
-/** Quotes a text for a shell. */
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
 }

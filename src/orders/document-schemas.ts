@@ -40,7 +40,49 @@ const intervention = Type.Object({
         'True on a resolve at which the payment could not be read, which is always so without the capability `changes`. Look for refunds and disputes at the provider before you pay.',
     }),
   ),
+  amountLeft: Type.Optional(
+    Type.Integer({
+      minimum: 0,
+      format: 'int64',
+      description:
+        'On a refund’s resolve of which the provider has shown money: the rest, which the operator pays outside the provider.',
+    }),
+  ),
+  inAdditionTo: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'On a refund’s retry: the provider’s refunds that the customer is owed as well.',
+    }),
+  ),
 });
+
+const hold = Type.Object(
+  {
+    ...Type.Pick(intervention, ['who', 'operator', 'why', 'at']).properties,
+    amountDue: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        format: 'int64',
+        description:
+          'What is still to pay, in minor units. Pay nothing while it is absent: a call may be in flight.',
+      }),
+    ),
+    outcomeUnknown: Type.Optional(
+      Type.Boolean({
+        description:
+          'True if an earlier call got no definite response. Check the provider before you pay.',
+      }),
+    ),
+    paymentUnread: Type.Optional(
+      Type.Boolean({
+        description: 'True if the payment cannot be read now. Check the provider before you pay.',
+      }),
+    ),
+  },
+  {
+    description:
+      'A resolve that waits for the provider to show the money of this stuck call. Until then the call is not sent.',
+  },
+);
 
 export const StepSchema = Type.Object({
   // The name is not an enum, so that a new step does not break generated clients.
@@ -59,6 +101,7 @@ export const StepSchema = Type.Object({
     Type.Integer({ minimum: 0, description: 'The number of calls so far, if known.' }),
   ),
   interventions: Type.Optional(Type.Array(intervention)),
+  hold: Type.Optional(hold),
   startedAt: Type.Optional(time('When the step began.')),
   waitingSince: Type.Optional(
     time('When the step became pending. It is still pending if it has no `endedAt`.'),
@@ -288,6 +331,12 @@ export const RefundSchema = Type.Object({
   ),
   pendingReason: orNull(Type.String({ description: 'The provider’s reason why it is pending.' })),
   warning: Type.Optional(Warning),
+  stoppedBy: Type.Optional(
+    Type.Array(Type.String(), {
+      description:
+        'The provider’s ids of the refunds that were made there since this one was requested. They keep it from being sent, unless a retry names them in `inAdditionTo`.',
+    }),
+  ),
   needsAttention: Type.Boolean({ description: 'Whether a step is stuck and needs an operator.' }),
   failureCode: orNull(Type.String({ description: 'The provider’s code for the failure.' })),
   reason: orNull(Type.String()),

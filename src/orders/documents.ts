@@ -1,7 +1,7 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
-import { amountCapturedOf } from '../domain/money-facts.js';
-import type { Settlement } from '../domain/money-facts.js';
+import { amountCapturedOf, resolveOf } from '../domain/money-facts.js';
+import type { Hold, Settlement } from '../domain/money-facts.js';
 import { compensationOutcomeOf } from '../domain/money-statement.js';
 import { isPaidOutside, termsOf } from '../domain/resolve-terms.js';
 import { returnedRefundsIn } from '../domain/returned-refunds.js';
@@ -14,6 +14,7 @@ import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.js';
 import type { Details } from './steps.js';
 import { workflowErrorOf } from './store/attention.js';
 import type { OrderRow } from './store/order-rows.js';
+import { inAdditionToOf } from './store/refund-rows.js';
 
 export interface TemporalUi {
   readonly namespace: string;
@@ -62,6 +63,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     steps: steps.map((step) => ({
       ...documentOfStep(withSettlements(step, row.payment?.settlements)),
       ...expiryOf(step, row),
+      ...(step.name === 'payment' && holdField(step, step.compensationState, row.hold)),
     })),
     reason: status === 'cancelled' ? row.reason : null,
     failure: failureOf(row, steps, details),
@@ -94,6 +96,18 @@ function expiryOf(step: StepRecord, { waitMs }: OrderRow): Pick<StepDocument, 'e
   return { expiresAt: new Date(Date.parse(step.waitingSince ?? '') + waitMs).toJSON() };
 }
 
+/** @param state the state of the step's call that returns money. A hold may outlast that call for a moment. */
+export function holdField(
+  step: StepRecord,
+  state: string,
+  hold: Hold | undefined,
+): Pick<StepDocument, 'hold'> {
+  if (hold === undefined || state !== 'stuck' || resolveOf(step)) return {};
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve shows what clients need of them
+  const { terms, ...shown } = hold;
+  return { hold: shown };
+}
+
 /** A resolve of `money-kept` comes after the saga has ended, so the step's own record does not have it. */
 function withSettlements(step: StepRecord, settlements: readonly Settlement[] = []): StepRecord {
   if (step.name !== 'payment' || settlements.length === 0) return step;
@@ -116,6 +130,8 @@ export function documentOfStep(step: StepRecord): StepDocument {
 
 export function documentOfAction(one: Intervention): ActionDocument {
   const { action, who, operator, why, at } = one;
+  const { isStale, paidBy } = termsOf(one) ?? {};
+  const inAdditionTo = inAdditionToOf(one);
   return {
     action,
     who,
@@ -123,7 +139,9 @@ export function documentOfAction(one: Intervention): ActionDocument {
     why,
     at,
     ...(isPaidOutside(one) && { paidOutside: true }),
-    ...(termsOf(one)?.isStale === true && { paymentUnread: true }),
+    ...(isStale === true && { paymentUnread: true }),
+    ...(paidBy && { amountLeft: paidBy.outside }),
+    ...(inAdditionTo.length > 0 && { inAdditionTo }),
   };
 }
 

@@ -1,17 +1,20 @@
 /** Refunds as clients see them. */
-import { failureCodeOf, isLive, resolveOf } from '../domain/money-facts.js';
+import { failureCodeOf, isLive, resolveOf, totalOf } from '../domain/money-facts.js';
 import { paymentWarning } from '../domain/money-statement.js';
 import { formatMoney } from '../domain/money.js';
+import type { Money, OtherRefund } from '../domain/order-money.js';
 import type { ReportedRefund } from '../domain/payment-contract.js';
+import type { Refund } from '../domain/refund.js';
+import { whyOwedAgain } from '../domain/resolve-covers.js';
 import { digestOf } from '../saga/client/index.js';
 import { pendingSteps, withNotes } from '../saga/model/index.js';
 import { refundSaga } from '../workflows/refund-saga.js';
-import { documentOfAction, documentOfStep, linkTo } from './documents.js';
+import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.js';
 import type { RefundDocument, StepDocument, TemporalUi } from './documents.js';
 import { detailsOf } from './steps.js';
 import { withPayment } from './store/order-rows.js';
 import type { OrderRow } from './store/order-rows.js';
-import { moneyStepOf, openWarningOf, refundKeyOf, refundStatusOf } from './store/refund-rows.js';
+import { moneyStepOf, refundIdOfKey, refundStatusOf } from './store/refund-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 
 /** Shows a refund with the status of its own saga, from which a trigger also picks the type of its event. */
@@ -22,8 +25,8 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
   const { reported } = row;
   const state = steps.find(({ name }) => name === 'refund')?.state;
   const isInOperatorsHands = state === 'stuck' || state === 'resolved';
-  const duplicate =
-    state === 'stuck' && !reported && !resolveOf(moneyStepOf(row)) && openWarningOf(row);
+  const stoppedBy = state === 'stuck' && !resolveOf(moneyStepOf(row)) ? row.stoppedBy : [];
+  const duplicate = stoppedBy.length > 0 && row.hold === undefined;
   // Its document is final, and must not change when the payment is read.
   const isPaid = state === 'done' && reported?.status !== 'failed';
   return {
@@ -34,7 +37,8 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
     status: refundStatusOf(row),
     origin: 'api',
     ...providerFieldsOf(isPaid ? undefined : reported, currency, isInOperatorsHands),
-    ...(duplicate && { warning: `${whyNotSent(row, duplicate.refundIds)} ${DUPLICATE_ADVICE}` }),
+    ...(duplicate && { warning: `${whyNotSent(row, stoppedBy)} ${DUPLICATE_ADVICE}` }),
+    ...(stoppedBy.length > 0 && { stoppedBy: stoppedBy.map(({ id }) => id) }),
     // The call may have ended since the view was read.
     ...(state === 'refused' && { pendingReason: null }),
     needsAttention: row.status === 'needs_attention',
@@ -45,7 +49,10 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
     items: row.items,
     operator,
     who,
-    steps: steps.map(documentOfStep),
+    steps: steps.map((step) => ({
+      ...documentOfStep(step),
+      ...(step.name === 'refund' && holdField(step, step.state, row.hold)),
+    })),
     createdAt: row.createdAt.toISOString(),
     updatedAt: row.updatedAt.toISOString(),
     temporalUi: linkTo(ui, row.workflowId),
@@ -53,20 +60,23 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
 }
 
 /** A refund that the provider has, and that no request to this order accounts for. */
-export function documentOfReported(order: OrderRow, reported: ReportedRefund): RefundDocument {
-  const { id, refundKey, isCompensation, amount, status, createdAt } = reported;
+export function documentOfReported(order: OrderRow, reported: OtherRefund): RefundDocument {
+  const { id, refundKey, isCompensation, amount, status, createdAt, partOf, isOutside } = reported;
   const { orderId, currency } = order.input;
   // A restore may have lost the row of a refund that was requested here.
-  const ownId = /^REF-[0-9a-f]{32}/.exec(refundKey ?? '')?.[0];
-  const isOwn = ownId !== undefined && refundKey === refundKeyOf(ownId);
+  const ownId = refundIdOfKey(refundKey);
+  const source = [orderId, id, partOf ?? []].flat().join(':');
   return {
-    refundId: isOwn ? ownId : `REF-${digestOf(`${orderId}:${id}`).slice(0, 32)}`,
+    refundId: ownId ?? `REF-${digestOf(source).slice(0, 32)}`,
     orderId,
     amount,
     currency,
     status,
-    origin: isOwn || isCompensation ? 'api' : 'provider',
-    ...providerFieldsOf(reported, currency, isCompensation),
+    origin: ownId !== undefined || isCompensation || isOutside ? 'api' : 'provider',
+    ...providerFieldsOf(isOutside ? undefined : reported, currency, isCompensation),
+    ...(isOutside && {
+      warning: `An operator has paid this part of ${partOf} outside the provider.`,
+    }),
     needsAttention: false,
     failureCode: failureCodeOf(reported) ?? null,
     reason: isCompensation ? order.reason : null,
@@ -88,10 +98,13 @@ export function refundDocuments(
   rows: readonly RefundRow[],
   { withCompensation = false } = {},
 ): RefundDocument[] {
-  const { matched, others, covers, dispute } = withPayment(order, rows, order.payment).money;
+  const { money } = withPayment(order, rows, order.payment);
+  const { matched, others, covers, dispute } = money;
   const own = rows.map((row) => {
     const isDisputed = covers.refunds.get(row.id)?.dispute === 'stands';
-    const warning = isDisputed && paymentWarning([], dispute, order.input.currency);
+    const warning =
+      partlyPaidWarning(money, row.input) ??
+      (isDisputed && paymentWarning([], dispute, order.input.currency));
     const reported = matched.get(row.id);
     const isPaidAnyway = moneyStepOf(row)?.state === 'refused' && reported?.status === 'succeeded';
     return {
@@ -101,6 +114,7 @@ export function refundDocuments(
     };
   });
   const atProvider = others
+    .filter((one) => one.partOf === undefined || isLive(one))
     .filter((one) => withCompensation || !one.isCompensation || one.status !== 'succeeded')
     .map((one) => documentOfReported(order, one));
   return [...own, ...atProvider]
@@ -110,11 +124,28 @@ export function refundDocuments(
 }
 
 /** It stays in the step's `lastError`, so it has no advice that could become wrong. */
-export const whyNotSent = ({ input }: RefundRow, refundIds: readonly string[]): string =>
-  `Not sent: someone has made a refund of ${formatMoney(input.amountMinor, input.currency)} at the provider since this one was requested (${refundIds.join(', ')}).`;
+export function whyNotSent({ input }: RefundRow, stoppedBy: readonly ReportedRefund[]): string {
+  const amount = formatMoney(totalOf(stoppedBy), input.currency);
+  const what = stoppedBy.length === 1 ? 'a refund' : 'refunds';
+  return `Not sent: someone has made ${what} of ${amount} at the provider since this one was requested (${stoppedBy.map(({ id }) => id).join(', ')}).`;
+}
 
 const DUPLICATE_ADVICE =
-  'If that is the same money, and no other refund of this order counts it, resolve this refund and pay nothing. If the customer is owed both, retry it.';
+  'If that is this refund’s money, or a part of it, resolve this refund: it then says what is still to pay. If the customer is owed both, retry it in addition to those refunds.';
+
+/** For a resolved refund that has failed, although a part of its money has reached the customer. */
+export function partlyPaidWarning(
+  { others, covers }: Money,
+  { refundId, amountMinor, currency }: Pick<Refund, 'refundId' | 'amountMinor' | 'currency'>,
+): string | undefined {
+  const cover = covers.refunds.get(refundId);
+  if (cover === undefined || whyOwedAgain(cover) === undefined) return undefined;
+  const paid = totalOf(others.filter((one) => one.partOf === refundId && isLive(one)));
+  const returned = paid + (cover.dispute === 'stands' ? (cover.disputed ?? 0) : 0);
+  if (returned === 0) return undefined;
+  const rest = formatMoney(Math.max(0, amountMinor - returned), currency);
+  return `The customer has got ${formatMoney(returned, currency)} of this refund, which now counts by itself. Start a new refund for the other ${rest} only.`;
+}
 
 function withReplacement(refund: RefundDocument, later: readonly RefundDocument[]): RefundDocument {
   const next = later.find((one) => isLive(one) && one.amount === refund.amount);

@@ -29,7 +29,7 @@ import { keepRegistering } from '../platform/temporal/search-attributes.js';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
 import { createWebhookWorker } from '../webhooks/worker.js';
 import { eagerClientOn } from './eager-start.js';
-import { withGuardedRefund } from './guarded-refund.js';
+import { withGuardedCalls } from './guarded-calls.js';
 import { workerOptions } from './options.js';
 import { withPartialCaptures } from './partial-captures.js';
 import { withReadAfterRejection } from './rejected-compensation.js';
@@ -133,7 +133,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       orders,
       refunds,
       activities: {
-        ...withGuardedRefund(
+        ...withGuardedCalls(
           withPartialCaptures(withReadAfterRejection(activities, payments), payments.mirror.store),
           payments.guard,
         ),

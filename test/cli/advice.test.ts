@@ -51,6 +51,7 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
     items: [],
     hasFailedLater: false,
     failedLaterCode: null,
+    stoppedBy: [],
     workflow: undefined,
   };
 }

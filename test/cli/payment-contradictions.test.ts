@@ -77,6 +77,7 @@ function refund(
     items: [],
     hasFailedLater: false,
     failedLaterCode: null,
+    stoppedBy: [],
     input: { refundId: id, orderId, amountMinor, currency, restock: states.length > 1 },
     steps: pendingSteps(refundSaga, id, plan).map((step, at) => ({ ...step, state: states[at]! })),
   };

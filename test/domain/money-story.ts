@@ -1,4 +1,6 @@
 /** One order's money without a database. Each event changes the stored facts as the product's own writes would. */
+import { duesOfRefunds } from '../../src/domain/held-resolves.js';
+import type { Due } from '../../src/domain/held-resolves.js';
 import { hasCompensationEnded, withView } from '../../src/domain/money-facts.js';
 import type { OrderFacts, OwnRefund, PaymentRecord } from '../../src/domain/money-facts.js';
 import { moneyOf } from '../../src/domain/order-money.js';
@@ -19,7 +21,7 @@ const PAID = { state: 'succeeded', amountCharged: CHARGE, providerRefunds: [], d
 
 type Status = ReportedRefund['status'];
 
-/** How an operator resolves. A resolve of 0.2.0 has no terms, and one of 0.3.0 with `paidOutside` follows no call. */
+/** How a resolve that takes effect at once is stored. One of 0.2.0 has no terms, and one of 0.3.0 with `paidOutside` follows no call. */
 export type Way = 'plain' | 'paid outside' | 'paid outside in 0.3.0' | 'of 0.2.0';
 
 /** A paid order that is confirmed, or whose compensation is stuck. */
@@ -104,6 +106,35 @@ export class Story {
     return this.#read();
   }
 
+  /** A resolve without `paidOutside` of a payment that can be read. It takes effect once the provider shows its money. */
+  holdRefund(nth = this.own.length): this {
+    this.#change(nth, { hold: { who: 'ada', why: 'stuck', at: this.tick().toISOString() } });
+    return this.#read();
+  }
+
+  get dues(): ReadonlyMap<string, Due> {
+    return duesOfRefunds(this.order, this.own, this.record);
+  }
+
+  /** Pays outside the provider what is due of a held refund. */
+  payRest(nth = this.own.length): this {
+    this.#takeEffect(nth, 'paid outside', this.dues.get(`own-${nth}`)!);
+    return this.#read();
+  }
+
+  /** A retry names the provider's refunds so far. */
+  retryInAddition(nth = this.own.length): this {
+    this.#change(nth, { inAdditionTo: this.view.providerRefunds.map(({ id }) => id) });
+    return this;
+  }
+
+  #takeEffect(nth: number, way: Way, { amount, paidBy }: Due): void {
+    const resolve = this.#resolve(way);
+    const terms = { ...resolve.terms, ...(paidBy && { paidBy: { ...paidBy, outside: amount } }) };
+    const resolved = { status: 'succeeded', state: 'resolved', hold: undefined } as const;
+    this.#change(nth, { ...resolved, resolve: { ...resolve, terms } });
+  }
+
   /** The newest own refund has ended, and no record says how. */
   loseResult(): this {
     this.#change(this.own.length, { status: 'succeeded', state: 'unknown' });
@@ -180,6 +211,8 @@ export class Story {
     this.views.push({ ...PAID, ...this.views.at(-1), ...fields, version: this.views.length + 1 });
     const read = { view: this.view, followsCompensation: hasCompensationEnded(this.order) };
     this.record = withView(this.record, read, this.tick());
+    for (const [id, due] of this.dues)
+      if (due.isPaid) this.#takeEffect(Number(id.replace('own-', '')), 'plain', due);
     const { matched, covers } = this.money;
     for (const [index, { id, state }] of this.own.entries()) {
       const cover = covers.refunds.get(id);

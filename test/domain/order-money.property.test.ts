@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { amountDisputed } from '../../src/domain/dispute.js';
 import { isLive, totalOf, withView } from '../../src/domain/money-facts.js';
-import type { PaymentRecord } from '../../src/domain/money-facts.js';
+import type { OwnRefund, PaymentRecord } from '../../src/domain/money-facts.js';
 import { moneyOf } from '../../src/domain/order-money.js';
 import type { Money } from '../../src/domain/order-money.js';
+import { termsOf } from '../../src/domain/resolve-terms.js';
 import { CHARGE, Story } from './money-story.js';
 
 /** Few amounts, so that refunds often look alike. */
@@ -55,6 +56,18 @@ const RESOLVES: Readonly<Record<string, Event>> = {
   settleKept: (story, { way }) => story.money.amountKept > 0 && story.settleKept(way),
 };
 
+const isHeld = ({ own }: Story, nth: number): boolean => own[nth - 1]?.hold !== undefined;
+
+const HOLDS: Readonly<Record<string, Event>> = {
+  holdRefund: (story, { nth }) =>
+    story.own[nth - 1]?.state === 'stuck' && !isHeld(story, nth) && story.holdRefund(nth),
+  holdNewRefund: (story, { amount }) =>
+    canRefund(story, amount) && story.stuckRefund(amount).holdRefund(),
+  payRest: (story, { nth }) => story.dues.get(`own-${nth}`)?.amount && story.payRest(nth),
+  retryInAddition: (story, { nth }) =>
+    story.own[nth - 1]?.state === 'stuck' && !isHeld(story, nth) && story.retryInAddition(nth),
+};
+
 /** Checks a rule after each event of random stories. */
 function always(events: typeof EVENTS, rule: (story: Story, shuffle: Shuffle) => void): void {
   const property = fc.property(
@@ -81,7 +94,14 @@ function always(events: typeof EVENTS, rule: (story: Story, shuffle: Shuffle) =>
 
 type Shuffle = <Item>(items: readonly Item[]) => Item[];
 
-const ALL = { ...EVENTS, ...RESOLVES };
+const ALL = { ...EVENTS, ...RESOLVES, ...HOLDS };
+
+/** A payment outside is not added to the call's own late refund, and counts no longer if that fails. */
+function paidOutsideFor({ id, key, amount, resolve }: OwnRefund, { covers }: Money): number {
+  const { paidOutside, paidBy } = termsOf(resolve) ?? {};
+  const isSent = covers.refunds.get(id)?.linked?.refundKey === key;
+  return paidOutside && !isSent ? (paidBy?.outside ?? amount) : 0;
+}
 
 const amountsOf = (money: Money) => [
   money.amountRefunded,
@@ -116,14 +136,32 @@ describe('the money of an order, after any events,', () => {
     });
   });
 
+  it('counts each unit once, and only if it was paid, when resolves are held', () => {
+    always({ ...EVENTS, ...HOLDS }, ({ money, view, own, order }) => {
+      if (order.status !== 'confirmed') return;
+      const paid = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
+      const outside = own.reduce((sum, one) => sum + paidOutsideFor(one, money), 0);
+
+      assert.equal(money.amountRefunded, Math.min(CHARGE, paid + outside));
+    });
+  });
+
+  it('never asks for more than the provider holds', () => {
+    always(ALL, (story) => {
+      const held = Math.max(0, story.unrefunded - amountDisputed(story.view.dispute));
+
+      assert.ok(totalOf([...story.dues.values()]) <= held);
+    });
+  });
+
   it('adds up to the charge, and to more only if nothing is left to return', () => {
     always(ALL, ({ money, order, own, view }) => {
       // It does not record what it has settled.
       const hasOldResolve = money.covers.compensation && !money.covers.compensation.resolve?.terms;
       if (order.status === 'needs_attention' || hasOldResolve) return;
-      const leftToDispute = totalOf(
-        own.filter((one) => isLive(one) && money.covers.refunds.get(one.id)?.dispute),
-      );
+      const leftToDispute = own
+        .filter(isLive)
+        .reduce((sum, { id }) => sum + (money.covers.refunds.get(id)?.disputed ?? 0), 0);
       const elsewhere =
         order.status === 'confirmed'
           ? leftToDispute

@@ -7,7 +7,6 @@ import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contr
 import { documentOfRow } from '../../src/orders/documents.js';
 import { readChangesOnce } from '../../src/orders/mirror/change-feed.js';
 import type { ChangeFeed } from '../../src/orders/mirror/change-feed.js';
-import { createDuplicateGuard } from '../../src/orders/mirror/duplicate-guard.js';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.js';
@@ -24,7 +23,7 @@ import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
 import { renderBody } from '../../src/webhooks/event-body.js';
 import type { PendingDelivery, Query } from '../../src/webhooks/queue.js';
 import { startServer } from '../support/local-server.js';
-import { anOrder } from '../support/orders.js';
+import { anOrder, NO_HOLDS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { insertOrder, insertRefund } from '../webhooks/support.js';
@@ -535,51 +534,6 @@ describe('the payment mirror of an order of ¥1,000', () => {
     assert.equal((await read(id)).statement, 'Charged ¥1,000, refund of ¥300 left to an operator');
   });
 
-  describe('the guard against a duplicate', () => {
-    const ask = (id: string, refundId: string, fresh: () => Promise<OrderRow>, attempt = 2) =>
-      createDuplicateGuard(mirror.store, createRefundStore(database.pool), { fresh })(
-        id,
-        `${refundId}:refund`,
-        attempt,
-      );
-
-    it('sends nothing while the payment cannot be read', async () => {
-      const id = await order();
-      const refundId = await refund(id, refundIn('running', 'processing'));
-
-      await assert.rejects(
-        ask(id, refundId, () => Promise.reject(new Error('503'))),
-        /Not sent yet.*503/,
-      );
-    });
-
-    it('reads the payment for the first attempt of a repair, however new the refund is', async () => {
-      const id = await order();
-      const refundId = await refund(id, { undone_by: 'repair-1' });
-      const fresh = () => show(id, [reported(300)]);
-
-      assert.match((await ask(id, refundId, fresh, 1)) ?? '', /^Not sent: someone has made/);
-    });
-
-    for (const [what, made, isStopped] of [
-      ['a pending refund of its amount', { status: 'pending' }, true],
-      ['a failed one', FAILED, false],
-      ['one of another amount', { amount: 301 }, false],
-      ['another refund of ours', { refundKey: 'REF-other:refund' }, false],
-      ['an old one that no read had shown', { createdAt: '2020-01-01T00:00:00.000Z' }, false],
-    ] as const) {
-      it(`${isStopped ? 'stops' : 'sends'} a refund on each attempt after ${what}`, async () => {
-        const id = await order();
-        const refundId = await refund(id, refundIn('running', 'processing'));
-        const outside = reported(300, made);
-        const isHeld = async () =>
-          (await ask(id, refundId, () => show(id, [outside]))) !== undefined;
-
-        assert.deepEqual([await isHeld(), await isHeld()], [isStopped, isStopped]);
-      });
-    }
-  });
-
   it('sends each status of a dispute with the amounts of its time, also one that recurs', async () => {
     const id = await order();
     const statuses = ['needs_response', 'under_review', 'needs_response', 'won'];
@@ -929,7 +883,14 @@ describe('the payment mirror of an order of ¥1,000', () => {
       });
       const payment = { url: server.url };
       const refundStore = createRefundStore(database.pool);
-      const dependencies = { payment, mirror, refundStore, hasChanges: true, logger: LOGGER };
+      const dependencies = {
+        payment,
+        mirror,
+        refundStore,
+        holds: NO_HOLDS,
+        hasChanges: true,
+        logger: LOGGER,
+      };
       const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
       const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
       await mirror.store.requestRead(id);
@@ -964,7 +925,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
           return response.writeHead(503).end(JSON.stringify({ failureCode }));
         });
         const payment = { url: server.url };
-        const dependencies = { payment, mirror, hasChanges: true, logger: LOGGER };
+        const dependencies = { payment, mirror, holds: NO_HOLDS, hasChanges: true, logger: LOGGER };
         const updates = createPaymentUpdates(dependencies as unknown as PaymentUpdateDependencies);
         const given = { payment, store: mirror.store, updates } as unknown as ChangeFeed;
 
@@ -1019,6 +980,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
         payment,
         mirror,
         refundStore: createRefundStore(database.pool),
+        holds: NO_HOLDS,
         hasChanges: true,
         logger: LOGGER,
         orders: { wake, definition: { idField: 'orderId' } },

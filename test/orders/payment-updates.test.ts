@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { warningField } from '../../src/api/orders/resolve-warnings.js';
 import { documentOfRow } from '../../src/orders/documents.js';
-import { createDuplicateGuard } from '../../src/orders/mirror/duplicate-guard.js';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.js';
@@ -9,7 +8,7 @@ import type { PaymentUpdateDependencies } from '../../src/orders/mirror/payment-
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { startServer } from '../support/local-server.js';
 import type { LocalServer } from '../support/local-server.js';
-import { LIMITS, SILENT } from '../support/orders.js';
+import { LIMITS, NO_HOLDS, SILENT } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { insertOrder, insertRefund } from '../webhooks/support.js';
@@ -56,6 +55,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
       refunds: saga,
       refundStore: createRefundStore(database.pool),
       mirror,
+      holds: NO_HOLDS,
       hasChanges,
       servesCharges: true,
       logger: SILENT,
@@ -81,14 +81,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
 
   describe('if a service that claims "changes" returns a charge without those fields,', () => {
     let id: string;
-    let refundId: string;
 
-    const guard = () =>
-      createDuplicateGuard(mirror.store, createRefundStore(database.pool), updatesOf())(
-        id,
-        `${refundId}:refund`,
-        2,
-      );
     async function show(amount: number): Promise<void> {
       charge = withRefundOf(amount);
       await updatesOf().refresh(await rowOf(id), true);
@@ -97,7 +90,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
 
     beforeEach(async () => {
       id = await order();
-      refundId = await refund(id);
+      await refund(id);
     });
 
     it('keep the known refunds for the admission of a refund', async () => {
@@ -114,12 +107,8 @@ describe('the reads of the payment of an order of ¥1,000', () => {
       assert.match(warningField(read, undefined).warning ?? '', /^The payment could not be read/);
     });
 
-    it('let a refund go out, unless the stored view has a duplicate', async () => {
-      assert.equal(await guard(), undefined);
-
-      await show(300);
-
-      assert.match((await guard()) ?? '', /^Not sent: someone has made a refund of ¥300/);
+    it('fail for the guard, which must not take that for no refunds', async () => {
+      await assert.rejects(updatesOf().fresh(await rowOf(id)), /lacks the fields/);
     });
   });
 

@@ -98,3 +98,6 @@ export async function loadApiStart(): Promise<void> {
   const { args } = await workflowOptions(orderSaga, options, saga, saga.record, {});
   apiStart = args[0] as SagaStart<Order>;
 }
+
+/** The held resolves of a process, for a test of orders that have none. */
+export const NO_HOLDS = { ofOrder: () => Promise.resolve([]), review: () => Promise.resolve(true) };

@@ -1,4 +1,4 @@
-/** What a resolve of money records, and when it may have `paidOutside`. */
+/** When a resolve of money may have `paidOutside`. */
 import { rulesOutRefunds } from '../../domain/dispute.js';
 import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
 import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
@@ -6,9 +6,9 @@ import { formatMoney } from '../../domain/money.js';
 import { partialCaptureAdvice } from '../../domain/partial-capture.js';
 import { heldAt } from '../../domain/resolve-covers.js';
 import { isPaidOutside } from '../../domain/resolve-terms.js';
-import type { ResolveTerms } from '../../domain/resolve-terms.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
+import { partlyPaidWarning } from '../../orders/refund-documents.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
@@ -28,12 +28,6 @@ export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | un
   const detail = `body/paidOutside is refused, and nothing was stored. ${reason}`;
   throw new Problem(API_PROBLEMS['paid-outside-refused'], { detail, fields: { orderId } });
 }
-
-export const termsFor = ({ order, isStale }: PaymentRead, paidOutside: boolean): ResolveTerms => ({
-  view: order.payment?.view ?? null,
-  ...(isStale && { isStale }),
-  ...(paidOutside && { paidOutside, followsCall: true }),
-});
 
 /** A repeat of a resolve stores nothing, so it must not seem to have changed which way the money goes. */
 export const isAsStored = (stored: Intervention | undefined, paidOutside: boolean): boolean =>
@@ -65,6 +59,8 @@ export function whyNotStuckRefund(
   // Without a view, only the refund's own call says that it is pending.
   if (sent === undefined && moneyStepOf(refund)?.waitingSince !== undefined)
     return 'The refund is pending at the provider. Retry it for its result.';
+  // What the provider shows of a held refund is not paid again, so neither a dispute nor a dashboard refund is in the way.
+  if (refund.hold) return paymentWarning(sent ? [sent] : [], null, input.currency);
   const related = [...(sent ? [sent] : []), ...dashboardRefundsLike(toOwnRefund(refund), payment)];
   return paymentWarning(related, money.dispute, input.currency);
 }
@@ -72,8 +68,10 @@ export function whyNotStuckRefund(
 /** The same for a refund that has failed. */
 export function whyNotFailedRefund(
   { money }: OrderRow,
-  { amount, currency }: RefundDocument,
+  { refundId, amount, currency }: RefundDocument,
 ): string | undefined {
+  const partlyPaid = partlyPaidWarning(money, { refundId, amountMinor: amount, currency });
+  if (partlyPaid !== undefined) return partlyPaid;
   if (rulesOutRefunds(money.dispute)) return paymentWarning([], money.dispute, currency);
   return amount > money.remainder
     ? `The refund is of ${formatMoney(amount, currency)}, and only ${formatMoney(money.remainder, currency)} remains to be returned.`

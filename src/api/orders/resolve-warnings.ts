@@ -64,8 +64,10 @@ export function refundWarning(
         : one,
     );
   const covers = coversOf(order, asResolved, order.payment);
-  const { linked } = covers.refunds.get(refund.id) ?? {};
+  const { linked, parts, byOperator = 0 } = covers.refunds.get(refund.id) ?? {};
   if (linked?.status === 'succeeded') return madeAs(linked.id);
+  if (parts && byOperator > 0)
+    return `The provider shows a part of this refund, so pay only ${formatMoney(byOperator, order.input.currency)}. ${NOT_WHILE_STUCK}`;
   return (
     paymentWarning(linked ? [linked] : [], order.money.dispute, order.input.currency) ??
     remainderWarning(withoutRefund(order, refunds, refund.id), refund) ??

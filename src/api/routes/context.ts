@@ -46,7 +46,14 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const refunds = bindRefunds(config, logger, pool, client);
   const refundStore = createRefundStore(pool);
   const documents = { namespace, temporalUiUrl };
-  const { mirror, updates } = bindMirror({ config, logger, pool, namespace, orders, refunds });
+  const { mirror, updates, holds } = bindMirror({
+    config,
+    logger,
+    pool,
+    namespace,
+    orders,
+    refunds,
+  });
   return {
     ...dependencies,
     limits,
@@ -58,6 +65,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
     refundStore,
     mirror,
     payments: updates,
+    holds,
     documents,
     addressOf: publicAddresses(config),
   };

@@ -1,27 +1,16 @@
 import { Type } from 'typebox';
-import { resolveOf } from '../../domain/money-facts.js';
-import type { Refunds } from '../../orders/bind-refunds.js';
-import type { RefundDocument } from '../../orders/documents.js';
-import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
+import { isDashboardRefund, providerRefundsOf } from '../../domain/money-facts.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
-import { BULK_TERMS, moneyStepOf } from '../../orders/store/refund-rows.js';
+import { retryTerms } from '../../orders/store/refund-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { isFinal, isSettled } from '../../saga/model/index.js';
+import { targetOf } from '../../saga/postgres/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { jsonResponse } from '../openapi/responses.js';
-import {
-  isAsStored,
-  NO_MONEY,
-  refusePaidOutside,
-  termsFor,
-  whyNotFailedRefund,
-  whyNotStuckRefund,
-} from '../orders/resolve-rules.js';
-import { refundWarning, warningField } from '../orders/resolve-warnings.js';
-import { API_PROBLEMS } from '../problems.js';
-import { closed, NoQuery, optional } from '../schemas/common.js';
+import { liftForRetry } from '../orders/hold-rules.js';
+import { NOT_STUCK, notStuck, resolveRefund, rowsOf } from '../orders/refund-resolves.js';
+import { invalid } from '../problems.js';
+import { closed, NoQuery, optional, text } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
 import {
   ACTION_PROBLEMS,
@@ -29,6 +18,7 @@ import {
   AFTER_RESOLVE,
   OperatorBody,
   RESOLVE_FIELDS,
+  RETRY_FIELDS,
 } from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
 import { readRefund, RefundParams } from './refund-reads.js';
@@ -51,10 +41,18 @@ const ActionBody = Type.Object(
 const RetryBody = Type.Object(
   {
     ...ActionBody.properties,
+    ...RETRY_FIELDS,
+    inAdditionTo: optional(
+      Type.Array(text(255, 'The provider’s id of a refund.', { examples: ['re_3Nx'] }), {
+        maxItems: 1_000,
+        description:
+          'The refunds in `stoppedBy` that you have seen, if the customer is owed them and this one too. They never count as this refund’s money.',
+      }),
+    ),
     bulk: optional(
       Type.Boolean({
         description:
-          'True if you retry many refunds without looking at each. Such a retry never sends a refund that may be a duplicate.',
+          'True if you retry many refunds without looking at each. Such a retry cannot have `inAdditionTo` or `liftHold`.',
       }),
     ),
   },
@@ -69,7 +67,7 @@ const ACTIONS = {
   retry: {
     operationId: 'retryRefund',
     summary: 'Retry a stuck refund now',
-    description: `The call has the same key, so it cannot refund twice. If the refund’s \`warning\` names a refund that was made at the provider, a retry without \`bulk\` pays the customer both. ${DEFAULT_STEP}`,
+    description: `The call has the same key, so it cannot refund twice. It is not sent while the provider has a refund that was made there since the request, unless \`inAdditionTo\` names that. ${DEFAULT_STEP}`,
   },
   resolve: {
     operationId: 'resolveRefund',
@@ -80,7 +78,7 @@ const ACTIONS = {
 
 /** Lets an operator retry or resolve a stuck refund. */
 export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, refunds, readOrder, payments } = context;
+  const { authentication, refunds, readOrder, holds } = context;
   const schema = {
     tags: ['operators'],
     params: RefundParams,
@@ -99,13 +97,22 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       preValidation: rejectCardData(),
     },
     async (request, reply) => {
-      const { tenant } = await readOrder(request, request.params.orderId);
+      const order = await readOrder(request, request.params.orderId);
       const refund = await readRefund(context, request);
       const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, bulk } = request.body;
-      const command = { step, who, operator, why, ...(bulk && { terms: BULK_TERMS }) };
-      if (!(await refunds.signalOperator({ tenant, id: refund.refundId }, 'retry', command)))
-        throw notStuck();
+      const { step, why, who = operator, bulk, liftHold, inAdditionTo = [] } = request.body;
+      if (bulk && (liftHold || inAdditionTo.length > 0))
+        throw invalid(
+          'body/bulk rules out liftHold and inAdditionTo, which are decisions about one refund.',
+        );
+      requireDashboardRefunds(order, inAdditionTo);
+      const { row } = await rowsOf(context, order, refund);
+      const command = { step, who, operator, why, terms: retryTerms(inAdditionTo) };
+      if (targetOf(row.steps ?? [], { ...command, action: 'retry' }, 'state')?.name === 'refund') {
+        const call = { orderId: order.id, sagaId: row.id };
+        await liftForRetry(holds, call, row.hold, { operator, liftHold, notStuck: NOT_STUCK });
+      }
+      if (!(await refunds.signalOperator(row, 'retry', command))) throw notStuck();
       return reply.code(202).send(refund);
     },
   );
@@ -123,57 +130,22 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       preValidation: rejectCardData(),
     },
     async (request, reply) => {
-      const read = await payments.tryRead(await readOrder(request, request.params.orderId));
-      const { order } = read;
-      const refund = await readRefund(context, request);
+      const order = await readOrder(request, request.params.orderId);
       const operator = authentication.operatorOf(request) ?? '';
       const { step, why, who = operator, paidOutside = false } = request.body;
-      if (paidOutside && (step === 'restock' || refund.amount === 0))
-        refusePaidOutside(order, NO_MONEY);
-      const by = { who, operator, why, terms: termsFor(read, paidOutside) };
-      if (paidOutside && refund.status === 'failed') {
-        const settled = await context.mirror.settleRefund(order, refund, by, requireSettleable);
-        return reply.code(202).send({ ...settled, ...warningField(read, refund.warning) });
-      }
-      const resolved = await resolveStuck(context, read, refund, { ...by, step }, paidOutside);
-      return reply.code(202).send(resolved);
+      const resolve = { step, who, operator, why, paidOutside };
+      const read = (): ReturnType<typeof readRefund> => readRefund(context, request);
+      return reply.code(202).send(await resolveRefund(context, order, read, resolve));
     },
   );
 }
 
-function requireSettleable(order: OrderRow, refund: RefundDocument): void {
-  if (refund.status !== 'failed') throw notStuck();
-  refusePaidOutside(order, whyNotFailedRefund(order, refund));
+/** A mistyped id would leave the refund stopped, without a word. */
+function requireDashboardRefunds({ payment }: OrderRow, ids: readonly string[]): void {
+  const known = providerRefundsOf(payment).filter(isDashboardRefund);
+  const index = ids.findIndex((id) => !known.some((one) => one.id === id));
+  if (index >= 0)
+    throw invalid(
+      `body/inAdditionTo/${index} is not a refund that was made at the provider for this order. Take the ids from the refund's stoppedBy.`,
+    );
 }
-
-async function resolveStuck(
-  { refunds, refundStore }: RouteContext,
-  read: PaymentRead,
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve has a warning of its own
-  { warning: outdated, ...refund }: RefundDocument,
-  command: Parameters<Refunds['signalOperator']>[2],
-  paidOutside: boolean,
-): Promise<RefundDocument> {
-  const { order } = read;
-  const { tenant } = order;
-  const { refundId: id } = refund;
-  const before = (await refundStore.ofOrder(tenant, order.id)).find((one) => one.id === id);
-  if (before === undefined) throw notStuck();
-  const money = moneyStepOf(before);
-  const isMoney = refund.amount > 0 && (money === undefined || !isSettled(money, 'state'));
-  if (paidOutside && resolveOf(money) === undefined) {
-    if (isFinal(before.status)) throw notStuck();
-    refusePaidOutside(order, isMoney ? whyNotStuckRefund(order, before) : NO_MONEY);
-  }
-  const step = paidOutside ? 'refund' : command.step;
-  if (!(await refunds.signalOperator({ tenant, id }, 'resolve', { ...command, step })))
-    throw notStuck();
-  if (!isMoney || step === 'restock') return refund;
-
-  const rows = await refundStore.ofOrder(tenant, order.id);
-  const after = rows.find((one) => one.id === id);
-  if (!isAsStored(resolveOf(after && moneyStepOf(after)), paidOutside)) throw notStuck();
-  return { ...refund, ...warningField(read, refundWarning(order, rows, before)) };
-}
-
-const notStuck = (): Problem => new Problem(API_PROBLEMS['refund-not-stuck']);

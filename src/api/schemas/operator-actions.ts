@@ -13,12 +13,22 @@ export const OperatorBody = Type.Object(
   closed,
 );
 
-/** What a resolve's body has besides a retry's. */
+/** What a retry's body has besides an operator's. */
+export const RETRY_FIELDS = {
+  liftHold: optional(
+    Type.Boolean({
+      description:
+        'True to send a call that a resolve holds. First make sure that nobody is refunding it at the provider.',
+    }),
+  ),
+};
+
+/** What a resolve's body has besides an operator's. */
 export const RESOLVE_FIELDS = {
   paidOutside: optional(
     Type.Boolean({
       description:
-        'True if you return this money outside the provider, such as by bank transfer. It then counts as returned, whatever happens at the provider.',
+        'True if you return this money outside the provider, such as by bank transfer. It then counts as returned, whatever happens at the provider. If a resolve holds the call, you pay only its `amountDue`.',
     }),
   ),
 };
@@ -26,6 +36,6 @@ export const RESOLVE_FIELDS = {
 export const ACTION_STORED =
   'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
 export const AFTER_RESOLVE =
-  'No new call is made. Wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed: with the payment capability `changes`, the order shows that debt again if it comes back. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+  'No new call is made. A resolve of money without `paidOutside` takes effect once the provider shows that money. Until then the step stays `stuck`, and its `hold` says what to refund at the provider. Any other resolve takes effect at once, as does one whose payment can never be read. Then wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
 
 export const ACTION_PROBLEMS = ['card-data-refused', 'not-found'];

@@ -9,7 +9,7 @@ import {
 } from '../../domain/money-facts.js';
 import type { PaymentRecord } from '../../domain/money-facts.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
-import { coversOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.js';
+import { coversOf, restOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.js';
 import type { Cover } from '../../domain/resolve-covers.js';
 import { isPaidOutside, termsOf } from '../../domain/resolve-terms.js';
 import { resolvedOf } from '../../domain/resolved.js';
@@ -77,7 +77,8 @@ function excessText(
 }
 
 function unlinked({ order }: Evidence, record: PaymentRecord, all: readonly Resolved[]): string[] {
-  const isFree = (refund: ReportedRefund): boolean => !all.some(({ linked }) => linked === refund);
+  const isFree = (refund: ReportedRefund): boolean =>
+    restOf(refund, all) > 0 && !all.some(({ linked }) => linked === refund);
   const isSettled = (refund: ReportedRefund): boolean =>
     order.settledRefunds.some(
       ({ refundId }) => refundId === documentOfReported(order, refund).refundId,
@@ -132,12 +133,12 @@ function blindShortfall({ order }: Evidence, record: PaymentRecord, resolved: Re
   );
 }
 
-/** A refund follows a dispute as a whole, although the dispute may be of less. */
+/** A resolve that was not held follows a dispute as a whole, although the dispute may be of less. */
 function disputeShortfall({ order, refunds }: Evidence, record: PaymentRecord): string[] {
   const { dispute } = record.view;
   const own = refunds.map(toOwnRefund);
   const covers = coversOf(order, own, record).refunds;
-  const left = totalOf(own.filter((one) => isLive(one) && covers.get(one.id)?.dispute));
+  const left = own.filter(isLive).reduce((sum, { id }) => sum + (covers.get(id)?.disputed ?? 0), 0);
   return dispute?.status === 'lost' && left > dispute.amount
     ? [
         `refunds of ${left} were resolved during a dispute, which has returned only ${dispute.amount}`,

@@ -26,6 +26,8 @@ export async function retry(
   options: RetryOptions,
 ): Promise<ExitCode> {
   const { all, user } = options;
+  if (all !== undefined && options.liftHold)
+    throw usageError('--lift-hold is for one order, and not for --all.');
   if (all !== undefined && orderId === undefined) return retryAll(context, all, options);
   if (all === undefined && user === undefined && orderId !== undefined && step !== undefined) {
     return retryOrResolve(context, 'retry', orderId, step, options);
@@ -78,7 +80,12 @@ async function retryAll(
   try {
     const filter = { status: 'needs_attention', userId: options.user } as const;
     for await (const { orderId, steps } of listedOrders(api, filter)) {
-      if (steps.find(({ name }) => name === step)?.compensationState !== 'stuck') continue;
+      const stuck = steps.find(({ name }) => name === step);
+      if (stuck?.compensationState !== 'stuck') continue;
+      if (stuck.hold) {
+        terminal.note(`${orderId}: skipped, because a resolve holds it.`);
+        continue;
+      }
       const failure = await sendAction(api, 'retry', orderId, step, options, {
         outlastsRateLimit: true,
       }).then(() => undefined, asRejection);
@@ -105,7 +112,7 @@ const sendAction = (
   action: 'retry' | 'resolve',
   orderId: string,
   step: StepName,
-  { who, why, paidOutside }: OperatorAction,
+  { who, why, paidOutside, liftHold }: OperatorAction,
   how?: AskOptions,
 ): Promise<ApiResponse['json']> =>
   ask(
@@ -114,7 +121,7 @@ const sendAction = (
       shop.request(`${orderPath(orderId)}/undo/${action}`, {
         ...options,
         method: 'POST',
-        body: { step, why, who, paidOutside },
+        body: { step, why, who, paidOutside, liftHold },
       }),
     how,
   );

@@ -24,8 +24,10 @@ export function stuckCompensationHints(facts: OrderFacts): string[] {
   const { orderId, steps } = facts.order;
   return steps
     .filter((step) => step.compensationState === 'stuck' && !hasResolve(step))
-    .flatMap(({ name }) => [
-      `Once the cause is fixed: npx order-saga ops retry ${orderId} ${name} --why "…"`,
+    .flatMap(({ name, hold }) => [
+      hold
+        ? `To send it after all: npx order-saga ops retry ${orderId} ${name} --lift-hold --why "…"`
+        : `Once the cause is fixed: npx order-saga ops retry ${orderId} ${name} --why "…"`,
       ...(name === 'payment' && mayPayOutside(facts)
         ? [
             `If a retry cannot succeed, as after a failed refund or during a dispute, run this before you pay by other means: ${payOutside(orderId)}`,

@@ -114,7 +114,7 @@ function factsOf(
 }
 
 function stepRows(step: StepDocument): readonly (readonly string[])[] {
-  const { name, compensationState, compensationKey, compensationOutcome = '' } = step;
+  const { name, compensationState, compensationKey, compensationOutcome = '', hold } = step;
   return [
     [name, stateOf(step), step.key, callsOf(step.attempts)],
     ...(hasCompensation(name)
@@ -126,6 +126,7 @@ function stepRows(step: StepDocument): readonly (readonly string[])[] {
       `${actorOf(one)}: ${one.why}`,
       one.at,
     ]),
+    ...(hold ? [['', 'held', `${actorOf(hold)}: ${hold.why}`, hold.at]] : []),
   ];
 }
 

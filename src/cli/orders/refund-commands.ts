@@ -64,6 +64,12 @@ export const paidOutsideOption = (): Option =>
     'you return the money outside the provider, such as by bank transfer',
   );
 
+export const liftHoldOption = (): Option =>
+  new Option(
+    '--lift-hold',
+    'send a call that a resolve holds; first ask the operator of that resolve',
+  );
+
 /** The subcommands of `ops`. */
 export function addStuckRefundCommands(ops: Command, run: Run): void {
   withJson(ops.command('list-refunds'))
@@ -91,7 +97,16 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
   )
     .argument('[order]', 'an order id, ORD-…')
     .argument('[refund]', 'a refund id, REF-…')
-    .option('--all', 'retry every stuck refund, for all tenants, except possible duplicates')
+    .option(
+      '--all',
+      'retry every stuck refund, for all tenants, except possible duplicates and held ones',
+    )
+    .addOption(liftHoldOption())
+    .option(
+      '--in-addition-to <id>',
+      'pay it although someone has made this refund at the provider; may be repeated',
+      (id: string, earlier: readonly string[] = []) => [...earlier, id],
+    )
     .action(
       (orderId: string | undefined, refundId: string | undefined, options: RetryRefundOptions) =>
         run(options, (context) => retryRefunds(context, orderId, refundId, options)),

@@ -1,4 +1,4 @@
-import { mayBeDuplicate, whyStuck } from '../../client/advice.js';
+import { whyStuck } from '../../client/advice.js';
 import { hasResolve, refundInstruction } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
 import { actionOf, actorOf, money } from '../../client/order.js';
@@ -6,6 +6,7 @@ import { unitsInWords } from '../../domain/items.js';
 import { isLeftToOperator } from '../../domain/refund-totals.js';
 import type { RefundState } from '../../domain/refund-totals.js';
 import type { RefundDocument, StepDocument } from '../../orders/documents.js';
+import { shellWord } from '../../util/shell-word.js';
 import { plain, table } from '../terminal.js';
 import type { Terminal } from '../terminal.js';
 
@@ -67,16 +68,20 @@ function stepDetailsOf(
   refund: RefundDocument,
   facts: OrderFacts | undefined,
 ): (string | undefined)[] {
-  const { name, state, lastError, interventions = [] } = step;
+  const { name, state, lastError, interventions = [], hold } = step;
   const advice = refundAdvice(step, refund, facts);
   const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
   return [
     isNotable ? `${name}: ${state}` : undefined,
     lastError && `last error of ${name}: ${lastError}`,
     ...interventions.map((one) => `${actionOf(one)} at ${one.at} by ${actorOf(one)}: ${one.why}`),
+    hold && holdLine(hold),
     advice,
   ];
 }
+
+const holdLine = (hold: NonNullable<StepDocument['hold']>): string =>
+  `held by a resolve at ${hold.at} by ${actorOf(hold)}: ${hold.why}`;
 
 /** What an operator must know about a step of a refund, if anything. */
 export function refundAdvice(
@@ -91,11 +96,27 @@ export function refundAdvice(
   );
 }
 
-/** The command that an operator runs next, if the refund has a stuck step that can be retried. */
-export const retryRefundHints = (refund: RefundDocument): string[] =>
-  refund.steps
+/** The commands that an operator runs next, if the refund has a stuck step that can be retried. */
+export function retryRefundHints({
+  orderId,
+  refundId,
+  steps,
+  stoppedBy = [],
+}: RefundDocument): string[] {
+  const command = (name: string, options: string): string =>
+    `npx order-saga ops ${name} ${orderId} ${refundId} ${options} --why "…"`;
+  const both = stoppedBy.map((id) => ` --in-addition-to ${plain(shellWord(id))}`).join('');
+  return steps
     .filter((step) => step.state === 'stuck' && !hasResolve(step))
-    .map(
-      ({ name }) =>
-        `${mayBeDuplicate(refund) ? 'Only if the customer is owed both refunds' : 'Once the cause is fixed'}: npx order-saga ops retry-refund ${refund.orderId} ${refund.refundId} --step ${name} --why "…"`,
-    );
+    .flatMap(({ name, hold }) => {
+      if (hold) {
+        return [
+          `To pay by other means: ${command('resolve-refund', '--paid-outside')}`,
+          `To send it after all: ${command('retry-refund', `--lift-hold${both}`)}`,
+        ];
+      }
+      return name === 'refund' && both
+        ? `Only if the customer is owed both: ${command('retry-refund', `--step refund${both}`)}`
+        : `Once the cause is fixed: ${command('retry-refund', `--step ${name}`)}`;
+    });
+}

@@ -1,5 +1,5 @@
-import { mayBeDuplicate, RETRY_PAYS_BOTH } from '../../client/advice.js';
-import { hasResolve, refundInstruction, resolvesOf } from '../../client/instructions.js';
+import { RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.js';
+import { refundInstruction, resolvesOf } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
 import type { RefundResult } from '../../client/index.js';
 import { money } from '../../client/order.js';
@@ -128,14 +128,15 @@ function showList(
   }
   if (refunds.length === 0) terminal.note('There are no such refunds.');
   for (const line of refundLines(terminal, refunds, facts)) terminal.out(line);
-  const [hint] = refunds.flatMap(retryRefundHints);
-  if (hint !== undefined) terminal.note(hint);
+  const hints = refunds.map(retryRefundHints).find(({ length }) => length > 0);
+  for (const hint of hints ?? []) terminal.note(hint);
   return EXIT.done;
 }
 
 export interface RefundActionOptions extends OperatorAction {
   /** Default: the stuck step. */
   readonly step?: string;
+  readonly inAdditionTo?: readonly string[];
 }
 
 /** `ops retry-refund` and `ops resolve-refund`. */
@@ -143,15 +144,18 @@ export async function settleRefund(
   context: Context,
   action: 'retry' | 'resolve',
   { orderId, refundId }: Pick<RefundDocument, 'orderId' | 'refundId'>,
-  { who, why, step, paidOutside }: RefundActionOptions,
+  { who, why, step, paidOutside, liftHold, inAdditionTo }: RefundActionOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
   const api = await apiFor(context, 'operator');
-  const request = { method: 'POST', body: { who, why, step, paidOutside } };
+  const request = { method: 'POST', body: { who, why, step, paidOutside, liftHold, inAdditionTo } };
   const accepted = await ask(
     api,
     (shop, options) =>
-      shop.request(`${refundPath(orderId, refundId)}/${action}`, { ...options, ...request }),
+      shop.request<RefundDocument>(`${refundPath(orderId, refundId)}/${action}`, {
+        ...options,
+        ...request,
+      }),
     { subject: 'order or refund' },
   );
   if (terminal.json) {
@@ -159,8 +163,11 @@ export async function settleRefund(
     return EXIT.done;
   }
   if (action === 'retry') {
-    terminal.out(`${refundId}: the stuck call is repeated now, under the same key.`);
-    if (mayBeDuplicate(accepted)) terminal.out(RETRY_PAYS_BOTH);
+    const stopped = step === 'restock' ? undefined : stillStopped(accepted, inAdditionTo);
+    terminal.out(
+      `${refundId}: ${stopped ? plain(stopped) : 'the stuck call is repeated now, under the same key.'}`,
+    );
+    if (inAdditionTo && !stopped) terminal.out(RETRY_PAYS_BOTH);
     terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
     return EXIT.done;
   }
@@ -175,9 +182,9 @@ export async function settleRefund(
 
 /** A refund and its restock can each have a resolve, in either order. */
 function lastResolved({ steps }: RefundDocument): StepDocument | undefined {
-  const timeOf = (step: StepDocument): string => resolvesOf(step).at(-1)?.at ?? '';
+  const timeOf = (step: StepDocument): string => (step.hold ?? resolvesOf(step).at(-1))?.at ?? '';
   return steps
-    .filter(hasResolve)
+    .filter((step) => timeOf(step) !== '')
     .sort((one, other) => timeOf(one).localeCompare(timeOf(other)))
     .at(-1);
 }

@@ -1,4 +1,3 @@
-import { mayBeDuplicate } from '../../client/advice.js';
 import { hasResolve } from '../../client/instructions.js';
 import { slugOf } from '../../client/errors.js';
 import { refundPath } from '../../client/paths.js';
@@ -25,6 +24,8 @@ export async function retryRefunds(
   refundId: string | undefined,
   options: RetryRefundOptions,
 ): Promise<ExitCode> {
+  if (options.all && (options.liftHold || options.inAdditionTo))
+    throw usageError('--lift-hold and --in-addition-to are for one refund, and not for --all.');
   if (options.all && orderId === undefined) return retryAll(context, options);
   if (!options.all && orderId !== undefined && refundId !== undefined) {
     return settleRefund(context, 'retry', { orderId, refundId }, options);
@@ -47,15 +48,17 @@ async function retryAll(context: Context, options: RefundActionOptions): Promise
   try {
     for await (const refund of stuckRefunds(api, options.step)) {
       const { orderId, refundId } = refund;
-      const result = mayBeDuplicate(refund) ? refund : await sendRetry(api, refund, options);
+      const result = whySkipped(refund, options) ? refund : await sendRetry(api, refund, options);
       if (result instanceof Rejection) {
         // The call has succeeded since it was listed, or another operator acted first.
         if (slugOf(result.problem ?? {}) === 'refund-not-stuck') continue;
         exitCode = result.exitCode;
         failed.push({ orderId, refundId, error: result.problem });
         terminal.note(`${orderId} ${refundId}: ${result.message}`);
-      } else if (mayBeDuplicate(result)) {
-        const { warning = '' } = result;
+        continue;
+      }
+      const warning = whySkipped(result, options);
+      if (warning !== undefined) {
         skipped.push({ orderId, refundId, warning });
         if (!terminal.json) terminal.out(`${orderId} ${refundId}: skipped. ${plain(warning)}`);
       } else {
@@ -71,6 +74,15 @@ async function retryAll(context: Context, options: RefundActionOptions): Promise
   if (terminal.json) terminal.out(JSON.stringify({ retried, skipped, failed }));
   else terminal.note('Next: npx order-saga ops list-refunds');
   return exitCode;
+}
+
+function whySkipped(
+  { steps = [], stoppedBy, warning }: Partial<RefundDocument>,
+  { step }: RefundActionOptions,
+): string | undefined {
+  if (step === 'restock') return undefined;
+  if (steps.some(({ hold }) => hold)) return 'A resolve holds it.';
+  return stoppedBy && warning;
 }
 
 /** Goes through the orders, because `GET /refunds/needing-attention` has only one page. */

@@ -152,4 +152,5 @@ export interface OperatorAction {
   readonly who?: string;
   readonly why: string;
   readonly paidOutside?: true;
+  readonly liftHold?: true;
 }

@@ -44,7 +44,7 @@ interface InstructionNoticeProps {
 
 function InstructionNotice({ title, step, instruction }: InstructionNoticeProps) {
   if (instruction === undefined) return null;
-  const resolve = resolvesOf(step).at(-1);
+  const resolve = step.hold ?? resolvesOf(step).at(-1);
   return (
     <div class="card instruction">
       <h2>{title}</h2>

@@ -1,4 +1,4 @@
-import { BEFORE_RESOLVE, mayBeDuplicate, RETRY_PAYS_BOTH } from '../../client/advice.js';
+import { BEFORE_LIFT, BEFORE_RESOLVE, RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import { shopOf } from '../shop.js';
@@ -13,22 +13,27 @@ interface StuckDialogProps extends DialogProps {
 
 export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps) {
   const verb = action === 'retry' ? 'Retry' : 'Resolve';
+  const { isHeld, hasFailed, stoppedBy } = stuck;
+  const isRetry = action === 'retry';
   const send = async (field: Field): Promise<string> => {
-    const paidOutside = stuck.hasFailed ?? field('way') === 'outside';
+    const paidOutside = !isRetry && (hasFailed || isHeld || field('way') === 'outside');
+    const inAdditionTo = isRetry ? stoppedBy : undefined;
     const body = {
       step: stuck.step,
       why: field('why'),
       who: field('who'),
       ...(paidOutside && { paidOutside }),
+      ...(isRetry && isHeld && { liftHold: true }),
+      inAdditionTo,
     };
     const path = `${stuck.path}/${action}`;
     const accepted = await shopOf(token).request<Partial<RefundDocument>>(path, {
       method: 'POST',
       body,
     });
-    // The API has read the payment again, so it may know more than this page did.
-    const paysBoth = action === 'retry' && mayBeDuplicate(accepted);
-    return `The ${action} was requested.${paysBoth ? ` ${RETRY_PAYS_BOTH}` : ''}`;
+    // The API may know of a refund that this page did not show.
+    const stopped = isRetry && stuck.isMoney && stillStopped(accepted, inAdditionTo);
+    return stopped || `The ${action} was requested.`;
   };
   return (
     <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
@@ -48,13 +53,19 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
           autocomplete="off"
         />
       </label>
-      {action === 'resolve' && stuck.isMoney && !stuck.hasFailed && <WayField />}
+      {!isRetry && stuck.isMoney && !hasFailed && !isHeld && <WayField />}
+      {isRetry && stoppedBy && (
+        <label class="choice">
+          <input type="checkbox" required />
+          The customer is owed this refund in addition to {stoppedBy.join(', ')}
+        </label>
+      )}
       <WhoField />
     </ConfirmDialog>
   );
 }
 
-/** It has no default, because a resolve cannot be reversed, and either way can be the wrong one. */
+/** It has no default, because either way can be the wrong one. */
 function WayField() {
   return (
     <fieldset>
@@ -71,14 +82,17 @@ function WayField() {
   );
 }
 
-function consequenceOf({ isKept, hasFailed, paysBoth }: Stuck, action: Action): string {
+function consequenceOf({ isKept, hasFailed, isHeld, stoppedBy }: Stuck, action: Action): string {
   if (hasFailed)
     return 'This moves no money, and you cannot reverse it. The amount then counts as refunded, so return it outside the provider, unless someone already has.';
   if (isKept)
     return 'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so return it by other means, unless someone already has.';
   if (action === 'retry') {
-    if (paysBoth) return RETRY_PAYS_BOTH;
+    if (isHeld) return stoppedBy ? `${BEFORE_LIFT} ${RETRY_PAYS_BOTH}` : BEFORE_LIFT;
+    if (stoppedBy) return RETRY_PAYS_BOTH;
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
   }
-  return BEFORE_RESOLVE;
+  return isHeld
+    ? 'This moves no money, and you cannot reverse it. What is still due then counts as returned, so pay it outside the provider, unless someone already has.'
+    : BEFORE_RESOLVE;
 }

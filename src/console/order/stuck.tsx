@@ -1,7 +1,6 @@
 /** What needs an operator on an order's page, and what they can do about it. */
 import {
   partialPaymentAdvice,
-  mayBeDuplicate,
   overdueAdvice,
   stoppedAdvice,
   whyStuck,
@@ -25,8 +24,9 @@ export interface Stuck {
   readonly isKept?: true;
   /** True for a refund that has failed. Only a payment outside the provider settles it. */
   readonly hasFailed?: true;
-  /** Whether a retry sends the refund beside one that was made at the provider. */
-  readonly paysBoth?: boolean;
+  /** The refunds that were made at the provider, and keep this one from being sent. */
+  readonly stoppedBy?: readonly string[] | undefined;
+  readonly isHeld?: boolean;
   readonly lastError: string | undefined;
   readonly lastAction: Intervention | undefined;
   /** The path that takes `/retry` and `/resolve`. */
@@ -66,6 +66,7 @@ export function stuckCompensations(
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
       hasResolve: hasResolve(step),
+      isHeld: step.hold !== undefined,
       warning: partialPaymentAdvice(step, order) ?? warning,
     };
   });
@@ -82,7 +83,8 @@ export function stuckRefundSteps(
     return {
       name: refundStepTitle(refund, step),
       isMoney,
-      paysBoth: mayBeDuplicate(refund),
+      stoppedBy: isMoney ? refund.stoppedBy : undefined,
+      isHeld: step.hold !== undefined,
       lastError: step.lastError,
       lastAction: step.interventions?.at(-1),
       path: `/orders/${orderId}/refunds/${refundId}`,
@@ -100,14 +102,15 @@ interface StuckNoticeProps {
 }
 
 export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
-  const { name, step, lastError, lastAction, paysBoth, warning } = stuck;
+  const { name, step, lastError, lastAction, stoppedBy, isHeld, warning } = stuck;
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
-      {!paysBoth && <p>{whyStuck(step, lastError)}</p>}
-      {warning !== undefined && <p>{warning}</p>}
+      {isHeld && <p>A resolve holds this call until the provider shows its money.</p>}
+      {!isHeld && !stoppedBy && <p>{whyStuck(step, lastError)}</p>}
+      {!isHeld && warning !== undefined && <p>{warning}</p>}
       {/* The order does not say whether a retry is in flight or has failed. */}
-      {lastAction?.action === 'retry' && (
+      {!isHeld && lastAction?.action === 'retry' && (
         <p>
           A retry was requested on <Time at={lastAction.at} />. If it succeeds, this notice
           disappears.
@@ -116,11 +119,15 @@ export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
       {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
       {canOperate ? (
         <div class="buttons">
-          <button type="button" class="primary" onClick={() => onAction('retry')}>
-            Retry
+          <button
+            type="button"
+            class={isHeld ? undefined : 'primary'}
+            onClick={() => onAction('retry')}
+          >
+            {isHeld ? 'Lift the hold and retry' : 'Retry'}
           </button>
           <button type="button" onClick={() => onAction('resolve')}>
-            Resolve
+            {isHeld ? 'Pay outside' : 'Resolve'}
           </button>
         </div>
       ) : (

@@ -4,12 +4,15 @@ import { limitsOf } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import type { Orders } from '../bind-orders.js';
 import type { Refunds } from '../bind-refunds.js';
+import { createHeldCallStore } from '../store/held-calls.js';
 import { createRefundStore } from '../store/refunds.js';
+import { createCallGuard } from './call-guard.js';
+import type { CallGuard } from './call-guard.js';
 import { FEED_SECONDS, followChanges } from './change-feed.js';
 import { createCommitCheck } from './commit-check.js';
 import type { CommitCheck } from './commit-check.js';
-import { createDuplicateGuard } from './duplicate-guard.js';
-import type { DuplicateGuard } from './duplicate-guard.js';
+import { createHeldResolves } from './held-resolves.js';
+import type { HeldResolves } from './held-resolves.js';
 import { createPaymentMirror } from './payment-mirror.js';
 import type { PaymentMirror } from './payment-mirror.js';
 import { createPaymentUpdates } from './payment-updates.js';
@@ -27,9 +30,9 @@ interface MirrorDependencies {
 export interface BoundMirror {
   readonly mirror: PaymentMirror;
   readonly updates: PaymentUpdates;
-  /** The duplicate guard, which needs the capability `changes`. */
-  readonly guard: DuplicateGuard | undefined;
-  /** The check before a commit, which needs the capability `changes` too. */
+  readonly holds: HeldResolves;
+  readonly guard: CallGuard;
+  /** The check before a commit, which needs the capability `changes`. */
   readonly checkCommit: CommitCheck | undefined;
   /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
   readonly follow: (signal: AbortSignal) => Promise<void>;
@@ -42,7 +45,11 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   const hasChanges = config.payments.capabilities.includes('changes');
   const mirror = createPaymentMirror(pool, limitsOf(config), { namespace, temporalUiUrl }, logger);
   const refundStore = createRefundStore(pool);
+  const calls = createHeldCallStore(pool);
+  const { store } = mirror;
+  const holds = createHeldResolves({ pool, store, refundStore, calls, orders, refunds, logger });
   const updates = createPaymentUpdates({
+    holds,
     payment,
     orders,
     refunds,
@@ -54,7 +61,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   });
   const feed = {
     payment,
-    store: mirror.store,
+    store,
     updates,
     leases: orders.options.store.leases,
     everySeconds: Math.min(FEED_SECONDS, reconcileIntervalSeconds),
@@ -63,7 +70,8 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   return {
     mirror,
     updates,
-    guard: hasChanges ? createDuplicateGuard(mirror.store, refundStore, updates) : undefined,
+    holds,
+    guard: createCallGuard(store, calls, hasChanges ? updates : undefined),
     checkCommit: hasChanges ? createCommitCheck(payment, orders, mirror, logger) : undefined,
     follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),
   };

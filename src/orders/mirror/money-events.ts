@@ -1,7 +1,6 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { isEnded } from '../../domain/money-facts.js';
-import { moneyOf } from '../../domain/order-money.js';
-import type { ReportedRefund } from '../../domain/payment-contract.js';
+import { isLive, refundsThatStop } from '../../domain/money-facts.js';
+import type { OtherRefund } from '../../domain/order-money.js';
 import { documentOfRow } from '../documents.js';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
 import { documentOfReported, refundDocuments } from '../refund-documents.js';
@@ -68,8 +67,10 @@ function topicsOf(
   const { dispute, amountKept } = order.money;
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- a redaction would not erase it from a stored body
   const { workflowError, ...data } = documentOfRow(ui, order);
-  const topics = separateRefunds(order, refunds).map((reported): Topic => {
+  const topics = separateRefunds(order, refunds).flatMap((reported): Topic | [] => {
     const refund = documentOfReported(order, reported);
+    // The own refund that has failed with this part reports that.
+    if (reported.partOf && !isLive(reported) && !(refund.refundId in before)) return [];
     // `order.cancelled` reports a compensation that has succeeded.
     const isNews =
       reported.status === 'failed' || (reported.status === 'succeeded' && !reported.isCompensation);
@@ -115,17 +116,18 @@ function correctionsOf(
     });
 }
 
-/** Leaves out a refund that a resolve would join to an open one. Otherwise two events would report the same money. */
+/** Leaves out a refund that a resolve may join to an open one. Otherwise two events would report the same money. */
 function separateRefunds(
-  order: OrderRow,
+  { money, payment }: OrderRow,
   refunds: readonly RefundRow[],
-): readonly ReportedRefund[] {
-  const asIfResolved = refunds
-    .map(toOwnRefund)
-    .map((one) =>
-      one.status === 'pending' && !isEnded(one) ? { ...one, state: 'resolved' } : one,
-    );
-  const { others } = moneyOf(order, asIfResolved, order.payment);
+): readonly OtherRefund[] {
+  const joinable = new Set(
+    refunds.flatMap((one) => refundsThatStop(toOwnRefund(one), payment)).map(({ id }) => id),
+  );
+  const statuses = new Map(payment?.view.providerRefunds.map(({ id, status }) => [id, status]));
   // An event cannot be taken back, so a status that only a call suggests waits for the next read.
-  return others.filter((one) => order.payment?.view.providerRefunds.includes(one));
+  return money.others.filter(
+    ({ id, status, partOf }) =>
+      partOf !== undefined || (!joinable.has(id) && statuses.get(id) === status),
+  );
 }

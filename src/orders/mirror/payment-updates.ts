@@ -19,6 +19,7 @@ import type { OrderRow } from '../store/order-rows.js';
 import { toOwnRefund } from '../store/refund-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
 import type { RefundStore } from '../store/refunds.js';
+import type { HeldResolves } from './held-resolves.js';
 import { reportFailedLater } from './payment-mirror.js';
 import type { PaymentMirror } from './payment-mirror.js';
 
@@ -28,6 +29,7 @@ export interface PaymentUpdateDependencies {
   readonly refunds: Refunds;
   readonly refundStore: RefundStore;
   readonly mirror: PaymentMirror;
+  readonly holds: HeldResolves;
   /** Whether the service has the capability `changes`. Without it, its view is not stored. */
   readonly hasChanges: boolean;
   /** Whether it has `GET /charges/{chargeKey}`, which each capability requires. */
@@ -39,14 +41,18 @@ export interface PaymentRead {
   readonly order: OrderRow;
   /** The read has failed, or the service reports no view. So the order may lack a refund or a dispute. */
   readonly isStale: boolean;
+  /** No later read will succeed either. */
+  readonly isUnreadable?: boolean;
 }
+
+const LACKS_CHANGES = 'The charge lacks the fields of "changes".';
 
 export type PaymentUpdates = ReturnType<typeof createPaymentUpdates>;
 
 /** Tracks a payment between and after the workflow's calls. Its state always comes from the payment service. */
 export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
-  const { payment, orders, refunds, refundStore, mirror, hasChanges, servesCharges, logger } =
-    dependencies;
+  const { payment, orders, refunds, refundStore, mirror, holds, logger } = dependencies;
+  const { hasChanges, servesCharges } = dependencies;
 
   return {
     /**
@@ -82,13 +88,17 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       const isWoken = !mayWait || (await wake(orders, order)) || !isStrict;
       const needsRead = isAfterCharge && (hasChanges || order.decision !== null);
       if (order.decision !== 'undo' && !needsRead) return isWoken;
+      const held = hasChanges ? await holds.ofOrder(order.id) : [];
       try {
         const { current, failed } = await read(order);
-        if (isStrict && failed) throw new Error('The charge lacks the fields of "changes".');
+        if (isStrict && failed) throw new Error(LACKS_CHANGES);
         await deliverCancel(current);
+        const isReviewed = await holds.review(current, held, failed ? 'failed' : 'fresh');
         await wakeCompensation(current);
-        return (await refreshRefunds(order, failed)) && isWoken;
+        return (await refreshRefunds(order, failed)) && isWoken && (isReviewed || !isStrict);
       } catch (err) {
+        // A wrong key may soon be corrected, so only another resolve takes the operator's word for such a payment.
+        await holds.review(order, held, isPermanentFailure(err) ? 'never' : 'failed');
         // The feed would repeat a read for ever. A sender gives up by itself, and its repeat may find the right key.
         if (isStrict ? isLastingFailure(err) : isPermanentFailure(err)) return isWoken;
         logger.warn({ err, orderId: order.id }, 'could not read a payment after a notification');
@@ -102,21 +112,35 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
 
     tryRead,
 
+    /** The same, for a resolve that has just been held. It takes effect at once if the provider shows its money. */
+    async readForHolds(order: OrderRow): Promise<PaymentRead> {
+      const held = await holds.ofOrder(order.id);
+      const result = await tryRead(order);
+      const { isStale, isUnreadable } = result;
+      await holds.review(order, held, isUnreadable ? 'never' : isStale ? 'failed' : 'fresh');
+      return result;
+    },
+
     /** The order with a fresh view. @throws Error if the payment cannot be read. */
-    fresh: async (order: OrderRow): Promise<OrderRow> => (await read(order)).current,
+    async fresh(order: OrderRow): Promise<OrderRow> {
+      const { current, failed } = await read(order);
+      if (failed) throw new Error(LACKS_CHANGES);
+      return current;
+    },
   };
 
   /** Neither a refund nor a resolve waits for a payment that cannot be read, so a worker repeats a read that fails. */
   async function tryRead(order: OrderRow): Promise<PaymentRead> {
-    if (!hasChanges) return { order, isStale: true };
+    if (!hasChanges) return { order, isStale: true, isUnreadable: true };
     try {
-      const { current, failed } = await read(order);
-      return { order: current, isStale: failed !== undefined };
+      const { current, failed, isForgotten } = await read(order);
+      return { order: current, isStale: failed !== undefined, isUnreadable: isForgotten };
     } catch (err) {
       logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
-      if (!isLastingFailure(err)) await mirror.store.requestRead(order.id);
+      const isUnreadable = isLastingFailure(err);
+      if (!isUnreadable) await mirror.store.requestRead(order.id);
       const partialCapture = partialCaptureOf(err) ?? order.partialCapture;
-      return { order: { ...order, partialCapture }, isStale: true };
+      return { order: { ...order, partialCapture }, isStale: true, isUnreadable };
     }
   }
 
@@ -138,9 +162,9 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       throw err;
     });
     const view = before && charge?.view();
-    return before && view
-      ? { current: await mirror.add(before, view), failed: undefined }
-      : { current: order, failed: charge?.failedRefunds };
+    if (before && view) return { current: await mirror.add(before, view), isForgotten: false };
+    const isForgotten = mustExist && charge === undefined;
+    return { current: order, failed: charge?.failedRefunds, isForgotten };
   }
 
   /** @returns false if a failed refund has no result yet: its workflow may be about to store an earlier success. */

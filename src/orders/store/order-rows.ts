@@ -2,7 +2,7 @@ import { entriesIn } from '../../domain/added-steps.js';
 import type { ShopStepKind } from '../../domain/added-steps.js';
 import type { Attention } from '../../domain/attention.js';
 import { withoutUnits } from '../../domain/items.js';
-import type { PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
+import type { Hold, PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
 import { moneyOf } from '../../domain/order-money.js';
 import type { Money } from '../../domain/order-money.js';
@@ -17,8 +17,15 @@ import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder, orderWaitMs } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
+import { holdOf } from './held-calls.js';
 import { DEFAULT_PLAN } from './plan.js';
-import { PAYMENT_OF_ORDER, refundKeyOf, toOwnRefund, toRefundRow } from './refund-rows.js';
+import {
+  PAYMENT_OF_ORDER,
+  paymentIn,
+  refundKeyOf,
+  toOwnRefund,
+  toRefundRow,
+} from './refund-rows.js';
 import type { Actor, RefundRow } from './refund-rows.js';
 import { SUPPORT_TABLES } from './support-tables.js';
 
@@ -84,7 +91,8 @@ const REFUNDS = `
 
 /** The select list of an `OrderRow`, for the alias `o`. */
 export const orderColumns = (limits: Limits): string =>
-  `${ownColumns(limits)}, ${PAYMENT_OF_ORDER} as payment, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention`;
+  `${ownColumns(limits)}, ${PAYMENT_OF_ORDER} as payment, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention,
+    case when o.decision = 'undo' then ${holdOf('o.order_id')} end as hold`;
 
 /** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>
@@ -102,6 +110,8 @@ export interface OrderRow extends OrderRequest {
   /** Null unless the payment was read under the capability `changes`. */
   readonly payment: PaymentRecord | null;
   readonly settledRefunds: readonly SettledRefund[];
+  /** The resolve that holds the payment's compensation. */
+  readonly hold?: Hold | undefined;
   readonly money: Money;
   /** The resolves through the provider for which the stored view shows no refund. */
   readonly unpaidResolves: readonly Resolved[];
@@ -125,12 +135,12 @@ export function toOrderRow(row: Columns): OrderRow {
     }),
     attention: row['attention'] as readonly Attention[],
     settledRefunds: (row['settled_refunds'] ?? []) as readonly SettledRefund[],
+    hold: (row['hold'] ?? undefined) as Hold | undefined,
     cancelledBy: row['cancelled_by'] ?? {},
     waitMs: (row['wait_ms'] ?? undefined) as number | undefined,
     redactedAt: (row['redacted_at'] ?? undefined) as Date | undefined,
   };
-  const payment = row['payment'] as Columns | null | undefined;
-  return withPayment(order, refundsIn(row), payment ? PAYMENT.fromRow(payment) : null);
+  return withPayment(order, refundsIn(row), paymentIn(row));
 }
 
 export const refundsIn = (row: Columns): readonly RefundRow[] =>
@@ -176,10 +186,3 @@ export function withoutRefund(
     payment && { ...payment, view: { ...payment.view, providerRefunds } },
   );
 }
-
-const PAYMENT = mappingOf<PaymentRecord>({
-  view: required('view'),
-  seenAt: required('seen_at'),
-  followsCompensation: required('follows_compensation'),
-  settlements: required('settlements'),
-});

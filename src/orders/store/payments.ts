@@ -10,6 +10,7 @@ import type { Queryable } from '../../util/queryable.js';
 import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
 import { toOwnRefund } from './refund-rows.js';
+import type { RefundRow } from './refund-rows.js';
 
 /** The states that events have reported for each subject, oldest first. */
 export type Announced = Readonly<Record<string, readonly string[]>>;
@@ -17,6 +18,8 @@ export type Announced = Readonly<Record<string, readonly string[]>>;
 export interface MirrorState {
   readonly order: OrderRow;
   readonly refunds: readonly OwnRefund[];
+  /** The rows of those refunds, without what other tables add. */
+  readonly rows: readonly RefundRow[];
   readonly announced: Announced;
   /** Changes whenever the order or one of its refunds does. Null if all have ended. */
   readonly openState: string | null;
@@ -50,9 +53,11 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
     async read(orderId: string, db: Queryable = pool): Promise<MirrorState | undefined> {
       const [row] = (await db.query<Columns>(prepared(readState, [orderId]))).rows;
       if (row === undefined) return undefined;
+      const rows = refundsIn(row);
       return {
         order: toOrderRow(row),
-        refunds: refundsIn(row).map(toOwnRefund),
+        refunds: rows.map(toOwnRefund),
+        rows,
         announced: (row['payment'] as { announced: Announced } | null)?.announced ?? {},
         openState: row['open_state'] as string | null,
         now: row['now'] as Date,

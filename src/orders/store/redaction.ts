@@ -21,6 +21,7 @@ export function createRedaction(pool: pg.Pool, limits: Limits) {
         if (order === undefined || order.attention.length > 0) return false;
         if (![order, ...refunds].every(({ status }) => isFinal(status))) return false;
         await tx.query('select redact_order($1)', [id]);
+        await tx.query('delete from held_resolves where order_id = $1', [id]);
         return true;
       }),
   };

@@ -1,10 +1,10 @@
-import type { OwnRefund } from '../../domain/money-facts.js';
-import { refundUnder, resolveOf } from '../../domain/money-facts.js';
+import type { Hold, OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
+import { refundsThatStop, refundUnder, resolveOf } from '../../domain/money-facts.js';
 import type { OrderItem } from '../../domain/order.js';
-import type { PaymentView, ReportedRefund } from '../../domain/payment-contract.js';
+import type { ReportedRefund } from '../../domain/payment-contract.js';
 import type { Refund, RefundStatus } from '../../domain/refund.js';
 import { stepKeys } from '../../saga/model/index.js';
-import type { Intervention, StepRecord } from '../../saga/model/index.js';
+import type { StepRecord } from '../../saga/model/index.js';
 import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
@@ -44,21 +44,23 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
   columns: [...INPUT.columns, ...PRIVATE_FIELDS.columns],
 };
 
-/** The select list of a `RefundRow`, for the alias `o`. Add the column `payment` for what the provider reports. */
-export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code, o.duplicate_warning,
+/** The select list of a `RefundRow`, for the alias `o`. Add the columns `payment` and `hold` for its current state. */
+export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code,
   (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items`;
 
 /** The value of the column `payment`, for an order or a refund with the alias `o`. */
 export const PAYMENT_OF_ORDER = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id)`;
 
-/** The guard's last warning that someone may have made a refund at the provider already. */
-export interface DuplicateWarning {
-  /** The provider's ids of the dashboard refunds. */
-  readonly refundIds: readonly string[];
-  /** The time of the warning, by Postgres's clock. */
-  readonly at: string;
-  /** How many retries operators had stored by then. */
-  readonly retries: number;
+const PAYMENT = mappingOf<PaymentRecord>({
+  view: required('view'),
+  seenAt: required('seen_at'),
+  followsCompensation: required('follows_compensation'),
+  settlements: required('settlements'),
+});
+
+export function paymentIn(row: Columns): PaymentRecord | null {
+  const payment = row['payment'] as Columns | null | undefined;
+  return payment ? PAYMENT.fromRow(payment) : null;
 }
 
 export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
@@ -68,7 +70,9 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   readonly items: readonly OrderItem[];
   readonly hasFailedLater: boolean;
   readonly failedLaterCode: string | null;
-  readonly duplicateWarning?: DuplicateWarning | undefined;
+  readonly hold?: Hold | undefined;
+  /** The dashboard refunds that keep a stuck refund from being sent. */
+  readonly stoppedBy: readonly ReportedRefund[];
   /** What the stored view of the payment has under that key. */
   readonly reported?: ReportedRefund | undefined;
 }
@@ -76,36 +80,30 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
 export function toRefundRow(row: Columns): RefundRow {
   const saga = toSagaRow(REFUNDS_TABLE, row);
   const key = refundKeyOf(saga.id);
-  const payment = row['payment'] as { readonly view: PaymentView } | null | undefined;
-  return {
+  const payment = paymentIn(row);
+  const refund: RefundRow = {
     ...saga,
     ...PRIVATE_FIELDS.fromRow(row),
     key,
     items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
     hasFailedLater: row['failed_later_at'] !== null,
     failedLaterCode: row['failed_later_code'] as string | null,
-    duplicateWarning: withoutFailed(
-      row['duplicate_warning'] as DuplicateWarning | null,
-      payment?.view,
-    ),
+    hold: (row['hold'] ?? undefined) as Hold | undefined,
+    stoppedBy: [],
     reported: refundUnder(key, payment?.view),
   };
-}
-
-/** A refund that has failed is no duplicate. */
-function withoutFailed(
-  warning: DuplicateWarning | null,
-  view: PaymentView | undefined,
-): DuplicateWarning | undefined {
-  if (!warning) return undefined;
-  const refundIds = warning.refundIds.filter(
-    (id) => !view?.providerRefunds.some((one) => one.id === id && one.status === 'failed'),
-  );
-  return refundIds.length > 0 ? { ...warning, refundIds } : undefined;
+  if (moneyStepOf(refund)?.state !== 'stuck') return refund;
+  return { ...refund, stoppedBy: refundsThatStop(toOwnRefund(refund), payment) };
 }
 
 export const refundKeyOf = (refundId: string): string =>
   stepKeys(refundSaga, refundId, 'refund').key;
+
+/** @returns undefined unless it is the key of a refund that was requested here. */
+export function refundIdOfKey(key: string | null): string | undefined {
+  const refundId = /^REF-[0-9a-f]{32}/.exec(key ?? '')?.[0];
+  return refundId !== undefined && key === refundKeyOf(refundId) ? refundId : undefined;
+}
 
 export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundStatus {
   if (status === 'cancelled' || hasFailedLater) return 'failed';
@@ -115,25 +113,16 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
 export const moneyStepOf = ({ steps }: Pick<RefundRow, 'steps'>): StepRecord | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
-/** Marks a retry whose operator has not looked at the refund, and so has seen no warning. */
-export const BULK_TERMS = { bulk: true } as const;
+/** The terms of a refund's retry. A worker of 0.7.5 takes a retry without `bulk` for a decision to pay a duplicate. */
+export const retryTerms = (inAdditionTo: readonly string[] = []): object => ({
+  bulk: true,
+  ...(inAdditionTo.length > 0 && { inAdditionTo }),
+});
 
-/** Those made through the API for this one refund. A reset can send a bare signal again, with a new time. */
-export const retriesOf = (row: RefundRow): readonly Intervention[] =>
-  (moneyStepOf(row)?.interventions ?? []).filter(
-    ({ action, operator, terms }) =>
-      action === 'retry' && operator !== undefined && !(terms && 'bulk' in terms),
-  );
-
-/**
- * The warning, unless an operator has retried the refund since. The time alone would trust a clock that was set back.
- * The count alone would trust an earlier retry that a history brings back after a restore.
- */
-export function openWarningOf(row: RefundRow): DuplicateWarning | undefined {
-  const warning = row.duplicateWarning;
-  if (warning === undefined) return undefined;
-  const later = retriesOf(row).slice(warning.retries);
-  return later.some(({ at }) => Date.parse(at) >= Date.parse(warning.at)) ? undefined : warning;
+/** The dashboard refunds that a retry has named. Anyone with access to Temporal can send terms in another form. */
+export function inAdditionToOf({ terms }: { readonly terms?: object }): string[] {
+  const { inAdditionTo } = Object(terms) as { readonly inAdditionTo?: unknown };
+  return Array.isArray(inAdditionTo) ? inAdditionTo.filter((id) => typeof id === 'string') : [];
 }
 
 export const toOwnRefund = (row: RefundRow): OwnRefund => ({
@@ -143,5 +132,7 @@ export const toOwnRefund = (row: RefundRow): OwnRefund => ({
   status: refundStatusOf(row),
   state: moneyStepOf(row)?.state,
   resolve: resolveOf(moneyStepOf(row)),
+  hold: row.hold,
+  inAdditionTo: (moneyStepOf(row)?.interventions ?? []).flatMap(inAdditionToOf),
   createdAt: new Date(row.createdAt),
 });

@@ -3,8 +3,9 @@ import type { SettledRefund } from '../../domain/money-facts.js';
 import { prepared } from '../../saga/postgres/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
+import { holdOf } from './held-calls.js';
 import { PAYMENT_OF_ORDER, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
-import type { DuplicateWarning, RefundRow } from './refund-rows.js';
+import type { RefundRow } from './refund-rows.js';
 
 /** An operator works through the oldest ones first. */
 const MAX_NEEDING_ATTENTION = 100;
@@ -50,13 +51,6 @@ export function createRefundStore(pool: pg.Pool) {
       );
     },
 
-    async storeWarning(
-      { tenant, id }: RefundRow,
-      warning: Omit<DuplicateWarning, 'at'>,
-    ): Promise<void> {
-      await pool.query(STORE_WARNING, [tenant, id, warning]);
-    },
-
     /** The caller holds the order's lock. */
     async addSettled(
       tx: Queryable,
@@ -82,8 +76,10 @@ function withSharedPayments(rows: readonly Columns[]): Columns[] {
   return rows.map((row) => ({ ...row, payment: payments.get(row['order_id']) }));
 }
 
+const COLUMNS = `${REFUND_COLUMNS}, ${PAYMENT_IN_FIRST_ROW}, ${holdOf('o.refund_id')} as hold`;
+
 const OF_ORDER = `
-  select ${REFUND_COLUMNS}, ${PAYMENT_IN_FIRST_ROW} from order_refunds o where o.tenant = $1 and o.order_id = $2
+  select ${COLUMNS} from order_refunds o where o.tenant = $1 and o.order_id = $2
   ${OLDEST_FIRST}`;
 
 const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
@@ -92,13 +88,9 @@ const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for n
 const NEEDS_ATTENTION = `status not in ('confirmed', 'cancelled') and (status = 'needs_attention') is true`;
 
 const NEEDING_ATTENTION = `
-  select ${REFUND_COLUMNS}, ${PAYMENT_IN_FIRST_ROW} from order_refunds o
+  select ${COLUMNS} from order_refunds o
   where ${NEEDS_ATTENTION} and ($1::text is null or o.tenant = $1)
   ${OLDEST_FIRST} limit $2`;
-
-const STORE_WARNING = `
-  update order_refunds set duplicate_warning = $3::jsonb || jsonb_build_object('at', clock_timestamp())
-  where tenant = $1 and refund_id = $2`;
 
 const ADD_SETTLED = `
   update orders set settled_refunds = coalesce(settled_refunds, '[]') || $3::jsonb where tenant = $1 and order_id = $2`;

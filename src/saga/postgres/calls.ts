@@ -130,8 +130,11 @@ const OF_SAGA = 'saga = $1 and tenant = $2 and saga_id = $3';
 const KEY = '(saga_id, step, saga, tenant)';
 const NOW = 'extract(epoch from clock_timestamp())';
 
-/** A lease that begins in the future was taken while the clock was ahead. */
-const IS_LIVE = `${NOW} between (value -> 0)::numeric and (value -> 1)::numeric`;
+/**
+ * Whether an entry of `leases` is live. A lease that begins in the future was taken while the clock was ahead.
+ * @internal
+ */
+export const IS_LIVE = `${NOW} between (value -> 0)::numeric and (value -> 1)::numeric`;
 
 const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => ({
   read: `

@@ -1,5 +1,6 @@
 /** The idempotency records and saga rows in Postgres. */
 export { borrow, inTransaction } from './borrow.js';
+export { IS_LIVE } from './calls.js';
 export type { AttemptEnd } from './calls.js';
 export type { Report } from './derived-state.js';
 export { isTransientPgError, Overloaded } from './errors.js';
@@ -27,6 +28,7 @@ export type {
 export type { StoreListener } from './state-writes.js';
 export { CallInFlight, stepsForRun } from './step-writer.js';
 export type { Changed } from './step-writer.js';
+export { isRepeat, targetOf } from './stuck-calls.js';
 export { sagaStore } from './store.js';
 export type { NotedSaga, OpenSaga, SagaStore } from './saga-store.js';
 export { columnsOf, toSagaRow } from './table.js';

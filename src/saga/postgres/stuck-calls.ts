@@ -82,8 +82,12 @@ export function createStuckCalls(
   };
 }
 
-/** A repeated resolve without a step means the step that it meant before, and not the next one that is stuck. */
-function targetOf(
+/**
+ * The stuck step that an action is for. A repeated resolve without a step means the step that it meant before, and not
+ * the next one that is stuck.
+ * @internal
+ */
+export function targetOf(
   steps: readonly StepRecord[],
   request: ActionRequest,
   field: StateField,
@@ -95,7 +99,8 @@ function targetOf(
   return steps.find((step) => step[field] === 'stuck' && step.name === (wanted ?? step.name));
 }
 
-const isRepeat = (request: ActionRequest, earlier: Intervention): boolean =>
+/** @internal */
+export const isRepeat = (request: ActionRequest, earlier: Intervention): boolean =>
   request.action === 'resolve' &&
   earlier.action === 'resolve' &&
   (request.operator ?? request.who) === (earlier.operator ?? earlier.who) &&

@@ -1,0 +1,49 @@
+/** How retries and resolves treat a hold. The routes of orders and of refunds share this. */
+import type { Hold } from '../../domain/money-facts.js';
+import type { Orders } from '../../orders/bind-orders.js';
+import type { Refunds } from '../../orders/bind-refunds.js';
+import type { HeldResolves, Resolver } from '../../orders/mirror/held-resolves.js';
+import type { MoneyCall } from '../../orders/store/held-calls.js';
+import { Problem } from '../../platform/http/problem.js';
+import type { ProblemType } from '../../platform/http/problem.js';
+import type { SagaRow } from '../../saga/postgres/index.js';
+import { isRepeat } from '../../saga/postgres/index.js';
+import { within } from '../../util/within.js';
+
+/** An operator's action does not depend on Temporal, so it does not wait long for it. */
+const HISTORY_WAIT_MS = 3_000;
+
+export const HELD_WARNING =
+  'The call is held, and the money does not count as refunded yet. The hold of its step says what is still to pay. The resolve takes effect by itself once the provider shows that money.';
+
+/** The 409 for an action that a hold rules out. @param type the problem of a call that is not stuck. */
+export const heldProblem = (type: ProblemType, { orderId }: MoneyCall, { at }: Hold): Problem =>
+  new Problem(type, {
+    detail: `A resolve has held this call since ${at}, and its operator may be refunding at the provider. Ask them first. Then retry it with liftHold, or resolve it with paidOutside.`,
+    fields: { orderId },
+  });
+
+/** Lets a retry past the call's hold. @throws Problem unless the retry lifts it. */
+export async function liftForRetry(
+  holds: HeldResolves,
+  call: MoneyCall,
+  hold: Hold | undefined,
+  retry: {
+    readonly operator: string;
+    readonly liftHold: boolean | undefined;
+    readonly notStuck: ProblemType;
+  },
+): Promise<void> {
+  if (hold === undefined) return;
+  if (!retry.liftHold) throw heldProblem(retry.notStuck, call, hold);
+  if (!(await holds.lift(call, retry.operator))) throw new Problem(retry.notStuck);
+}
+
+export const isOwnHold = (by: Resolver, hold: Hold): boolean =>
+  isRepeat({ ...by, action: 'resolve' }, { ...hold, action: 'resolve' });
+
+/** A row from a backup may not show yet that its call is stuck. */
+export async function recallHistories(saga: Orders | Refunds, row: SagaRow): Promise<void> {
+  if (row.status === 'needs_attention') return;
+  await within(HISTORY_WAIT_MS, saga.storeHistoryFacts(row)).catch(() => {});
+}

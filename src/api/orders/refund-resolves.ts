@@ -1,0 +1,160 @@
+/** What a resolve of a refund does. */
+import { resolveOf } from '../../domain/money-facts.js';
+import { termsFor } from '../../domain/resolve-terms.js';
+import type { RefundDocument } from '../../orders/documents.js';
+import type { Resolver } from '../../orders/mirror/held-resolves.js';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
+import { documentOfRefund } from '../../orders/refund-documents.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { moneyStepOf } from '../../orders/store/refund-rows.js';
+import type { RefundRow } from '../../orders/store/refund-rows.js';
+import { Problem } from '../../platform/http/problem.js';
+import { isFinal, isSettled } from '../../saga/model/index.js';
+import { targetOf } from '../../saga/postgres/index.js';
+import { API_PROBLEMS } from '../problems.js';
+import type { RouteContext } from '../routes/context.js';
+import { HELD_WARNING, heldProblem, isOwnHold, recallHistories } from './hold-rules.js';
+import {
+  isAsStored,
+  NO_MONEY,
+  refusePaidOutside,
+  whyNotFailedRefund,
+  whyNotStuckRefund,
+} from './resolve-rules.js';
+import { refundWarning, warningField } from './resolve-warnings.js';
+
+export interface RefundResolve extends Resolver {
+  readonly step: string | undefined;
+  readonly paidOutside: boolean;
+}
+
+export const NOT_STUCK = API_PROBLEMS['refund-not-stuck'];
+
+export const notStuck = (): Problem => new Problem(NOT_STUCK);
+
+const NOTHING_DUE =
+  'The provider shows all the money of this refund, or another operator has acted first.';
+
+/** @param readRefund reads the refund's document as it is now. */
+export async function resolveRefund(
+  context: RouteContext,
+  stored: OrderRow,
+  readRefund: () => Promise<RefundDocument>,
+  resolve: RefundResolve,
+): Promise<RefundDocument> {
+  const { step, paidOutside, ...by } = resolve;
+  const known = await readRefund();
+  if (paidOutside && (step === 'restock' || known.amount === 0))
+    refusePaidOutside(stored, NO_MONEY);
+  if (!paidOutside && (await needsHold(context, stored, known, resolve)))
+    return holdRefund(context, stored, known, by);
+
+  const read = await context.payments.tryRead(stored);
+  const refund = await readRefund();
+  if (!paidOutside || refund.status !== 'failed')
+    return resolveStuck(context, read, refund, resolve);
+  const terms = termsFor(read.order.payment, read.isStale, true);
+  const settled = await context.mirror.settleRefund(
+    read.order,
+    refund,
+    { ...by, terms },
+    requireSettleable,
+  );
+  return { ...settled, ...warningField(read, refund.warning) };
+}
+
+/** The rows of an order's refunds, and that of one of them. @throws Problem if it has none, as a dashboard refund. */
+export async function rowsOf(
+  { refundStore }: RouteContext,
+  { tenant, id }: OrderRow,
+  { refundId }: RefundDocument,
+): Promise<{ readonly rows: readonly RefundRow[]; readonly row: RefundRow }> {
+  const rows = await refundStore.ofOrder(tenant, id);
+  const row = rows.find((one) => one.id === refundId);
+  if (row === undefined) throw notStuck();
+  return { rows, row };
+}
+
+/** Whether the resolve is the first one of the refund's money. @throws Problem if no step is stuck. */
+async function needsHold(
+  context: RouteContext,
+  order: OrderRow,
+  refund: RefundDocument,
+  resolve: RefundResolve,
+): Promise<boolean> {
+  const { row: stored } = await rowsOf(context, order, refund);
+  if (isFinal(stored.status)) throw notStuck();
+  await recallHistories(context.refunds, stored);
+  const { row } = await rowsOf(context, order, refund);
+  const target = targetOf(row.steps ?? [], { ...resolve, action: 'resolve' }, 'state');
+  if (target === undefined) throw notStuck();
+  return target.name === 'refund' && resolveOf(target) === undefined;
+}
+
+async function holdRefund(
+  context: RouteContext,
+  order: OrderRow,
+  refund: RefundDocument,
+  by: Resolver,
+): Promise<RefundDocument> {
+  const call = { orderId: order.id, sagaId: refund.refundId };
+  const hold = await context.holds.hold(call, by);
+  const read = await context.payments.readForHolds(order);
+  if (!isOwnHold(by, hold)) throw heldProblem(NOT_STUCK, call, hold);
+
+  const { rows, row } = await rowsOf(context, order, refund);
+  const resolve = resolveOf(moneyStepOf(row));
+  if (resolve === undefined && row.hold)
+    return { ...documentOfRefund(context.documents, row), warning: HELD_WARNING };
+  if (resolve === undefined || !isOwnHold(by, resolve) || !isAsStored(resolve, false))
+    throw notStuck();
+  return withWarning(refund, read, refundWarning(read.order, rows, row));
+}
+
+function requireSettleable(order: OrderRow, refund: RefundDocument): void {
+  if (refund.status !== 'failed') throw notStuck();
+  refusePaidOutside(order, whyNotFailedRefund(order, refund));
+}
+
+/** Stores a resolve that takes effect at once: with `paidOutside`, of a restock, or as a repeat. */
+async function resolveStuck(
+  context: RouteContext,
+  read: PaymentRead,
+  refund: RefundDocument,
+  { step: named, paidOutside, ...by }: RefundResolve,
+): Promise<RefundDocument> {
+  const { order, isStale } = read;
+  const { row: before } = await rowsOf(context, order, refund);
+  const money = moneyStepOf(before);
+  const isMoney = refund.amount > 0 && (money === undefined || !isSettled(money, 'state'));
+  const isNew = paidOutside && resolveOf(money) === undefined;
+  if (isNew) {
+    if (isFinal(before.status)) throw notStuck();
+    refusePaidOutside(order, isMoney ? whyNotStuckRefund(order, before) : NO_MONEY);
+  }
+  const step = paidOutside ? 'refund' : named;
+  if (isNew && before.hold) {
+    const call = { orderId: order.id, sagaId: before.id };
+    if (!(await context.holds.payOutside(order, call, by, isStale)))
+      refusePaidOutside(order, NOTHING_DUE);
+  } else {
+    const terms = termsFor(order.payment, isStale, paidOutside);
+    if (!(await context.refunds.signalOperator(before, 'resolve', { ...by, terms, step })))
+      throw notStuck();
+  }
+  if (!isMoney || step === 'restock')
+    return withWarning(refund, { ...read, isStale: false }, undefined);
+
+  const { rows, row } = await rowsOf(context, order, refund);
+  if (!isAsStored(resolveOf(moneyStepOf(row)), paidOutside)) throw notStuck();
+  return withWarning(refund, read, refundWarning(order, rows, before));
+}
+
+function withWarning(
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve has a warning of its own
+  { warning: outdated, ...refund }: RefundDocument,
+  read: PaymentRead,
+  warning: string | undefined,
+): RefundDocument {
+  return { ...refund, ...warningField(read, warning) };
+}

@@ -1,0 +1,136 @@
+/** The SQL of what keeps a call that returns money from being sent: a held resolve, or an old last attempt. */
+import type pg from 'pg';
+import type { Hold } from '../../domain/money-facts.js';
+import { IS_LIVE, prepared } from '../../saga/postgres/index.js';
+import type { Queryable } from '../../util/queryable.js';
+
+/** The compensation of an order's payment, or the step `refund` of one of its refunds. */
+export interface MoneyCall {
+  readonly orderId: string;
+  /** The order's id for its compensation. */
+  readonly sagaId: string;
+}
+
+export const stepOfCall = ({ orderId, sagaId }: MoneyCall): 'payment' | 'refund' =>
+  sagaId === orderId ? 'payment' : 'refund';
+
+export interface HeldCall extends MoneyCall {
+  /** The time of its hold, which tells that from a later one. */
+  readonly heldAt: string;
+  readonly isInFlight: boolean;
+  /** An attempt has ended without a definite result. */
+  readonly isInDoubt: boolean;
+}
+
+export interface CallState {
+  readonly isHeld: boolean;
+  /** It has failed, its last attempt is over an hour old, and no operator has retried it within the last hour. */
+  readonly isOld: boolean;
+}
+
+/** The value of the column `hold`. @param sagaId the SQL of an order's or a refund's id. */
+export const holdOf = (sagaId: string): string =>
+  `(select h.hold from held_resolves h where h.saga_id = ${sagaId})`;
+
+export type HeldCallStore = ReturnType<typeof createHeldCallStore>;
+
+export function createHeldCallStore(pool: pg.Pool) {
+  return {
+    /** The caller has taken the attempt's lease, so a hold that it does not see will see the attempt in flight. */
+    async stateOf(call: MoneyCall): Promise<CallState> {
+      const query = prepared(STATE_OF[stepOfCall(call)], [call.sagaId]);
+      return (await pool.query<CallState>(query)).rows[0] ?? { isHeld: false, isOld: false };
+    },
+
+    /** Notes an attempt that has not settled its call. */
+    async noteAttempt(call: MoneyCall): Promise<void> {
+      await pool.query(NOTE_ATTEMPT, [call.sagaId, stepOfCall(call)]);
+    },
+
+    /** Stores a hold unless the call has one, and has a worker read the payment. @returns the call's hold. */
+    async hold({ orderId, sagaId }: MoneyCall, hold: Omit<Hold, 'at'>): Promise<Hold> {
+      const [row] = (await pool.query<{ hold: Hold }>(HOLD, [orderId, sagaId, hold])).rows;
+      if (row === undefined) throw new Error(`The hold of ${sagaId} was not stored.`);
+      return row.hold;
+    },
+
+    ofOrder: async (orderId: string): Promise<readonly HeldCall[]> =>
+      (await pool.query<HeldCall>(prepared(OF_ORDER, [orderId]))).rows,
+
+    /** @returns false if the hold has been lifted, or has taken effect. */
+    async replace(
+      tx: Queryable,
+      { sagaId }: MoneyCall,
+      before: Hold,
+      hold: Hold,
+    ): Promise<boolean> {
+      return (await tx.query(REPLACE, [sagaId, before.at, hold])).rowCount === 1;
+    },
+
+    /** Removes a hold that has not taken effect. The read that follows gives its money to the order's other holds. */
+    async lift({ orderId, sagaId }: MoneyCall): Promise<boolean> {
+      return (await pool.query(LIFT, [orderId, sagaId])).rowCount === 1;
+    },
+
+    async remove({ sagaId }: MoneyCall, { at }: Hold): Promise<void> {
+      await pool.query(`delete from held_resolves where ${IS_SAME}`, [sagaId, at]);
+    },
+  };
+}
+
+/** A time more than an hour ahead cannot be right, and proves nothing. */
+const isRecent = (time: string): string =>
+  `${time} between clock_timestamp() - interval '1 hour' and clock_timestamp() + interval '1 hour'`;
+
+/**
+ * A held attempt changes its saga's `updated_at`, so a call that falls back on that time keeps a copy. A reset can send a
+ * bare signal again with a new time, so only a retry through the API counts.
+ */
+const stateOf = (table: string, id: string, step: string, field: string): string => `
+  with failed as (
+    select coalesce(c.last_attempt_at, s.updated_at) as at
+    from persistent_calls c join ${table} s on s.${id} = c.saga_id
+    where c.saga_id = $1 and c.step = '${step}'
+      and (c.last_error is not null or s.steps @> '[{"name": "${step}", "${field}": "stuck"}]')
+  ), kept as (
+    update persistent_calls set last_attempt_at = failed.at from failed
+    where saga_id = $1 and step = '${step}' and last_attempt_at is null
+  )
+  select ${holdOf('$1')} is not null as "isHeld",
+    exists (select from failed where not ${isRecent('at')}) and not exists (
+      select from operator_actions
+      where saga_id = $1 and step = '${step}' and action = 'retry' and operator is not null and ${isRecent('at')}
+    ) as "isOld"`;
+
+const STATE_OF = {
+  payment: stateOf('orders', 'order_id', 'payment', 'compensationState'),
+  refund: stateOf('order_refunds', 'refund_id', 'refund', 'state'),
+};
+
+const NOTE_ATTEMPT = `update persistent_calls set last_attempt_at = clock_timestamp() where saga_id = $1 and step = $2`;
+
+const NOW_AS_JSON = `to_char(clock_timestamp() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"')`;
+
+const HOLD = `
+  with requested as (insert into payment_reads (order_id) values ($1))
+  insert into held_resolves as h (order_id, saga_id, hold) values ($1, $2, $3::jsonb || jsonb_build_object('at', ${NOW_AS_JSON}))
+  on conflict (saga_id) do update set hold = h.hold returning hold`;
+
+/** A call without a row was made without a lease, and is in doubt. */
+const OF_ORDER = `
+  select h.order_id as "orderId", h.saga_id as "sagaId", h.hold ->> 'at' as "heldAt", live > 0 as "isInFlight",
+    coalesce(c.is_in_doubt, true) or taken > live as "isInDoubt"
+  from held_resolves h
+  left join persistent_calls c on c.saga_id = h.saga_id and c.step in ('payment', 'refund'),
+  lateral (select count(*) as taken, count(*) filter (where ${IS_LIVE}) as live from jsonb_each(c.leases)) l
+  where h.order_id = $1`;
+
+const IS_WAITING = `not hold ? 'terms'`;
+
+const IS_SAME = `saga_id = $1 and hold ->> 'at' = $2`;
+
+const REPLACE = `update held_resolves set hold = $3 where ${IS_SAME} and ${IS_WAITING}`;
+
+const LIFT = `
+  with lifted as (delete from held_resolves where saga_id = $2 and ${IS_WAITING} returning 1)
+  insert into payment_reads (order_id) select $1 from lifted`;

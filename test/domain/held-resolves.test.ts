@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { dueOfCompensation } from '../../src/domain/held-resolves.js';
+import { Story } from './money-story.js';
+
+/** The status of each own refund, with what is due of a held one, and then the other refunds and `amountRefunded`. */
+function summaryOf(story: Story): string {
+  const { others, amountRefunded } = story.money;
+  const own = story.own.map(({ id, status }) => {
+    const due = story.dues.get(id);
+    return due ? `due ${due.amount}` : status;
+  });
+  const listed = others.filter(({ status, partOf }) => status !== 'failed' || !partOf);
+  return [
+    ...own,
+    ...listed.map(({ id, amount, status }) => `${id} ${amount} ${status}`),
+    amountRefunded,
+  ].join(', ');
+}
+
+const held = (...amounts: number[]): Story =>
+  amounts.reduce((story, amount) => story.stuckRefund(amount).holdRefund(), new Story('confirmed'));
+
+describe('a held resolve of a refund of an order of 3000', () => {
+  const CASES: readonly (readonly [string, () => Story, string])[] = [
+    ['counts nothing while nobody has paid', () => held(1_000), 'due 1000, 0'],
+    ['takes its call’s own refund', () => held(1_000).callLands('succeeded'), 'succeeded, 1000'],
+    [
+      'ignores a failed refund',
+      () => held(1_000).dashboardRefund(1_000, 'failed'),
+      'due 1000, re_1 1000 failed, 0',
+    ],
+    [
+      'asks for the rest of a part',
+      () => held(1_000).dashboardRefund(400),
+      'due 600, re_1 400 succeeded, 400',
+    ],
+    [
+      'takes the sum of two',
+      () => held(1_000).dashboardRefund(400).dashboardRefund(600),
+      'succeeded, 1000',
+    ],
+    [
+      'leaves what it does not need',
+      () => held(1_000).dashboardRefund(1_200),
+      'succeeded, re_1 200 succeeded, 1200',
+    ],
+    [
+      'shares one refund with another',
+      () => held(1_000, 500).dashboardRefund(1_500),
+      'succeeded, succeeded, 1500',
+    ],
+    [
+      'comes before a later one',
+      () => held(1_000, 500).dashboardRefund(500),
+      'due 500, due 500, re_1 500 succeeded, 500',
+    ],
+    [
+      'leaves the rest to a later one',
+      () => held(1_000, 500).dashboardRefund(1_200),
+      'succeeded, due 300, re_1 200 succeeded, 1200',
+    ],
+    [
+      'ignores a refund from before its request',
+      () => new Story('confirmed').dashboardRefund(1_000).stuckRefund(1_000).holdRefund(),
+      'due 1000, re_1 1000 succeeded, 1000',
+    ],
+    [
+      'ignores a refund that a retry has named',
+      () =>
+        new Story('confirmed')
+          .stuckRefund(1_000)
+          .dashboardRefund(1_000)
+          .retryInAddition()
+          .holdRefund(),
+      'due 1000, re_1 1000 succeeded, 1000',
+    ],
+    [
+      'takes an earlier refund if the provider holds nothing',
+      () => new Story('confirmed').dashboardRefund(3_000).stuckRefund(1_000).holdRefund(),
+      'succeeded, re_1 2000 succeeded, 3000',
+    ],
+    [
+      'leaves a stored resolve its refund',
+      () =>
+        new Story('confirmed')
+          .stuckRefund(1_000)
+          .resolveRefund()
+          .stuckRefund(1_000)
+          .holdRefund()
+          .dashboardRefund(1_000),
+      'succeeded, due 1000, 1000',
+    ],
+    [
+      'counts a pending refund as pending',
+      () => held(1_000).dashboardRefund(1_000, 'pending'),
+      'succeeded, 0',
+    ],
+    [
+      'is owed again, as is the other, if their refund fails',
+      () => held(1_000, 500).dashboardRefund(1_500).refundEnds('failed'),
+      'failed, failed, 0',
+    ],
+    [
+      'keeps the part that was paid if another fails',
+      () => held(1_000).dashboardRefund(400).dashboardRefund(600).refundEnds('failed'),
+      'failed, re_1 400 succeeded, 400',
+    ],
+    [
+      'counts both if its call lands late',
+      () => held(1_000).dashboardRefund(1_000).callLands('succeeded'),
+      'succeeded, re_1 1000 succeeded, 2000',
+    ],
+    [
+      'stays paid if its call shows only as failed',
+      () => held(1_000).dashboardRefund(1_000).callLands('failed'),
+      'succeeded, 1000',
+    ],
+    [
+      'is paid outside only for the rest',
+      () => held(1_000).dashboardRefund(400).payRest(),
+      'succeeded, 1000',
+    ],
+    ['takes a dispute', () => held(1_000).dispute('needs_response'), 'succeeded, 0'],
+    ['takes no inquiry', () => held(1_000).dispute('warning_needs_response'), 'due 1000, 0'],
+    [
+      'shares a dispute with another',
+      () => held(1_000, 500).dispute('lost', 1_200),
+      'succeeded, due 300, 0',
+    ],
+    [
+      'is owed again after a win',
+      () => held(1_000).dispute('needs_response').dispute('won'),
+      'failed, 0',
+    ],
+    [
+      'keeps what was paid outside during a dispute after a win',
+      () => held(1_000).dispute('needs_response', 300).payRest().dispute('won'),
+      'failed, outside 700 succeeded, 700',
+    ],
+  ];
+
+  for (const [behaviour, story, expected] of CASES)
+    it(behaviour, () => assert.equal(summaryOf(story()), expected));
+});
+
+describe('a held resolve of the compensation of an order of 3000', () => {
+  const dueOf = ({ order, record }: Story) => dueOfCompensation(order, record, false);
+
+  it('asks for what the provider holds, until that is nothing', () => {
+    const story = new Story('needs_attention');
+    assert.deepEqual(dueOf(story), { amount: 3_000, isPaid: false });
+    assert.deepEqual(dueOf(story.dashboardRefund(1_000, 'pending')), {
+      amount: 2_000,
+      isPaid: false,
+    });
+    assert.deepEqual(dueOf(story.dispute('lost', 2_000)), { amount: 0, isPaid: true });
+  });
+
+  it('asks for the whole amount while a payment of unknown outcome cannot be read', () => {
+    const order = { ...new Story('needs_attention').order, steps: [] };
+
+    assert.deepEqual(
+      [true, false].map((isStale) => dueOfCompensation(order, null, isStale).amount),
+      [3_000, 0],
+    );
+  });
+});

@@ -1,0 +1,339 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { MockActivityEnvironment } from '@temporalio/testing';
+import type { Activities } from '../../src/activities/index.js';
+import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
+import { createCallGuard } from '../../src/orders/mirror/call-guard.js';
+import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
+import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
+import { createHeldCallStore, stepOfCall } from '../../src/orders/store/held-calls.js';
+import type { MoneyCall } from '../../src/orders/store/held-calls.js';
+import { retryTerms } from '../../src/orders/store/refund-rows.js';
+import { withGuardedCalls } from '../../src/worker/guarded-calls.js';
+import { LIMITS, SILENT } from '../support/orders.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+import { insertOrder, insertRefund } from '../webhooks/support.js';
+
+const UI = { namespace: 'default', temporalUiUrl: undefined };
+const BY = { who: 'ada', operator: 'ops', why: 'by hand' };
+const OLD = /^CallHeld: .*over an hour old.*repeat any resolves/;
+
+const reported = (amount: number, fields: Partial<ReportedRefund> = {}): ReportedRefund => ({
+  id: `re_${randomUUID()}`,
+  refundKey: null,
+  isCompensation: false,
+  amount,
+  status: 'succeeded',
+  pendingReason: null,
+  failureCode: null,
+  createdAt: new Date().toISOString(),
+  ...fields,
+});
+
+describe('the guard of the calls that return money of an order of ¥1,000', () => {
+  let database: TestDatabase;
+  let mirror: PaymentMirror;
+  let version = 0;
+  /** What a read of the payment shows. An error makes it fail. */
+  let payment: Partial<PaymentView> | Error;
+  let hasChanges: boolean;
+  let serviceFails: boolean;
+
+  const query = async (sql: string, ...values: unknown[]) =>
+    (await database.pool.query(sql, values)).rows as Record<string, unknown>[];
+
+  async function fresh({ id }: { id: string }) {
+    if (payment instanceof Error) throw payment;
+    const view = { state: 'charged', amountCharged: 1_000, providerRefunds: [], dispute: null };
+    return mirror.add((await mirror.store.read(id))!, {
+      ...view,
+      ...payment,
+      version: (version += 1),
+    });
+  }
+
+  /** @returns "sent", or the type and the message of the failure. */
+  async function attempt(call: MoneyCall, { nth = 2, hasWaited = false } = {}): Promise<string> {
+    const send = () => (serviceFails ? Promise.reject(new Error('503')) : Promise.resolve('sent'));
+    const guard = createCallGuard(
+      mirror.store,
+      createHeldCallStore(database.pool),
+      hasChanges ? { fresh } : undefined,
+    );
+    const guarded = withGuardedCalls(
+      { refundAmount: send, refundPayment: send } as unknown as Activities,
+      guard,
+    );
+    const activity = stepOfCall(call) === 'refund' ? guarded.refundAmount : guarded.refundPayment;
+    const input = { orderId: call.orderId, key: `${call.sagaId}:refund` };
+    const stepAttempt = { signal: new AbortController().signal, hasWaited };
+    return new MockActivityEnvironment({ attempt: nth })
+      .run(() => activity(input as never, stepAttempt as never))
+      .then(String, (error: Error & { type?: string; nonRetryable?: boolean }) =>
+        error.type
+          ? `${error.type}${error.nonRetryable ? '' : ' for now'}: ${error.message}`
+          : error.message,
+      );
+  }
+
+  /** A refund of ¥300. */
+  async function aRefund(
+    step: object = { state: 'running' },
+    columns: object = {},
+  ): Promise<MoneyCall> {
+    const orderId = await insertOrder(database.pool, 'demo');
+    const steps = [{ name: 'refund', ...step }];
+    const sagaId = await insertRefund(database.pool, 'demo', orderId, {
+      status: 'processing',
+      steps,
+      ...columns,
+    });
+    return leased({ orderId, sagaId });
+  }
+
+  async function aCompensation(step: object = {}, ...others: object[]): Promise<MoneyCall> {
+    const steps = [
+      { name: 'payment', state: 'done', compensationState: 'running', ...step },
+      ...others,
+    ];
+    const orderId = await insertOrder(database.pool, 'demo', {
+      status: 'compensating',
+      decision: 'undo',
+      steps,
+    });
+    return leased({ orderId, sagaId: orderId });
+  }
+
+  async function leased(call: MoneyCall): Promise<MoneyCall> {
+    await query(
+      `insert into persistent_calls (saga, tenant, saga_id, step, is_in_doubt) values ('any', 'demo', $1, $2, false)`,
+      call.sagaId,
+      stepOfCall(call),
+    );
+    return call;
+  }
+
+  const failedAgo = ({ sagaId }: MoneyCall, time: string | null) =>
+    query(
+      `update persistent_calls set last_error = '503', last_attempt_at = now() - $2::interval where saga_id = $1`,
+      sagaId,
+      time,
+    );
+
+  const updatedAgo = (call: MoneyCall, time: string) =>
+    query(
+      stepOfCall(call) === 'refund'
+        ? 'update order_refunds set updated_at = now() - $2::interval where refund_id = $1'
+        : 'update orders set updated_at = now() - $2::interval where order_id = $1',
+      call.sagaId,
+      time,
+    );
+
+  const retriedAgo = (call: MoneyCall, time: string, operator: string | null = 'ops') =>
+    query(
+      `insert into operator_actions (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled)
+       values ('any', 'demo', $1, $2, 'retry', 'ada', $3, 'fixed', now() - $4::interval, true)`,
+      call.sagaId,
+      stepOfCall(call),
+      operator,
+      time,
+    );
+
+  async function minutesSinceAttempt({ sagaId }: MoneyCall): Promise<unknown> {
+    const [row] = await query(
+      'select round(extract(epoch from now() - last_attempt_at) / 60)::int as minutes from persistent_calls where saga_id = $1',
+      sagaId,
+    );
+    return row!['minutes'];
+  }
+
+  before(async () => {
+    database = await createDatabase('orders');
+    mirror = createPaymentMirror(database.pool, LIMITS, UI, SILENT);
+  });
+  beforeEach(() => void ([payment, hasChanges, serviceFails] = [{}, true, false]));
+  after(() => database.drop());
+
+  describe('against a duplicate', () => {
+    it('sends nothing while the payment cannot be read', async () => {
+      payment = new Error('503');
+
+      assert.match(await attempt(await aRefund()), /^StepUnknown for now: Not sent yet.*503/);
+    });
+
+    it('reads the payment for the first attempt of a repair, however new the refund is', async () => {
+      const call = await aRefund({}, { steps: null, undone_by: 'repair-1' });
+      payment = { providerRefunds: [reported(300)] };
+
+      assert.match(
+        await attempt(call, { nth: 1 }),
+        /^PossibleDuplicate: Not sent: someone has made/,
+      );
+    });
+
+    for (const [what, made, isStopped] of [
+      ['a pending refund of its amount', { status: 'pending' }, true],
+      ['one of a higher amount', { amount: 301 }, true],
+      ['one of a lower amount', { amount: 1 }, true],
+      ['a failed one', { status: 'failed' }, false],
+      ['another refund of ours', { refundKey: 'REF-other:refund' }, false],
+      ['an old one that no read had shown', { createdAt: '2020-01-01T00:00:00.000Z' }, false],
+    ] as const) {
+      it(`${isStopped ? 'stops' : 'sends'} a refund on each attempt after ${what}`, async () => {
+        const call = await aRefund();
+        payment = { providerRefunds: [reported(300, made)] };
+
+        for (const result of [await attempt(call), await attempt(call)])
+          assert.match(result, isStopped ? /^PossibleDuplicate: / : /^sent$/);
+      });
+    }
+
+    it('sends a refund beside those that a retry has named, and no others', async () => {
+      const retry = {
+        action: 'retry',
+        ...BY,
+        at: new Date().toJSON(),
+        terms: retryTerms(['re_1']),
+      };
+      const call = await aRefund({ state: 'stuck', interventions: [retry] });
+      const named = reported(300, { id: 're_1' });
+      payment = { providerRefunds: [named] };
+      assert.equal(await attempt(call), 'sent');
+
+      payment = { providerRefunds: [named, reported(50, { id: 're_2' })] };
+
+      assert.match(await attempt(call), /a refund of ¥50 .*\(re_2\)/);
+    });
+  });
+
+  for (const [kind, aCall] of [
+    ['a refund', () => aRefund()],
+    ['a compensation', () => aCompensation()],
+  ] as const) {
+    for (const changes of [true, false]) {
+      describe(`of ${kind}, ${changes ? 'with' : 'without'} the capability changes,`, () => {
+        let call: MoneyCall;
+        beforeEach(async () => void ([call, hasChanges] = [await aCall(), changes]));
+
+        it('stops it while a resolve holds it, whatever a retry says', async () => {
+          await createHeldCallStore(database.pool).hold(call, BY);
+          await retriedAgo(call, '0');
+
+          assert.match(await attempt(call), /^CallHeld: Not sent: an operator has resolved it/);
+        });
+
+        it('sends it however old it is, if it has never failed', async () => {
+          await updatedAgo(call, '9 days');
+
+          assert.equal(await attempt(call), 'sent');
+        });
+
+        it('sends it within an hour of its last attempt, and stores the time of a failure', async () => {
+          await failedAgo(call, '59 minutes');
+          await updatedAgo(call, '9 days');
+          serviceFails = true;
+
+          assert.deepEqual([await attempt(call), await minutesSinceAttempt(call)], ['503', 0]);
+        });
+
+        for (const time of ['61 minutes', '-61 minutes']) {
+          it(`stops it if its last attempt was ${time} ago, which stays so`, async () => {
+            await failedAgo(call, time);
+
+            assert.match(await attempt(call), OLD);
+            assert.equal(await minutesSinceAttempt(call), parseInt(time));
+          });
+        }
+
+        it('takes its saga’s time if it has none, and keeps that when the saga changes', async () => {
+          await failedAgo(call, null);
+          await updatedAgo(call, '2 hours');
+          assert.match(await attempt(call), OLD);
+
+          await updatedAgo(call, '0');
+
+          assert.match(await attempt(call), OLD);
+        });
+
+        it('releases it only after a retry through the API in the last hour', async () => {
+          await failedAgo(call, '2 hours');
+          await retriedAgo(call, '61 minutes');
+          await retriedAgo(call, '0', null);
+          assert.match(await attempt(call), OLD);
+
+          await retriedAgo(call, '59 minutes');
+
+          assert.equal(await attempt(call), 'sent');
+        });
+      });
+    }
+  }
+
+  describe('after an old attempt', () => {
+    async function old(call: MoneyCall): Promise<MoneyCall> {
+      await failedAgo(call, '2 hours');
+      return call;
+    }
+
+    it('lets the poll of a pending refund go on', async () => {
+      const waiting = await old(
+        await aRefund({ state: 'stuck', waitingSince: new Date().toJSON() }),
+      );
+      const polled = await old(await aRefund());
+
+      assert.deepEqual(
+        [await attempt(waiting), await attempt(polled, { hasWaited: true })],
+        ['sent', 'sent'],
+      );
+    });
+
+    it('lets a compensation go on only once nothing is left to refund', async () => {
+      const call = await old(await aCompensation());
+      payment = { providerRefunds: [reported(999)] };
+      assert.match(await attempt(call), OLD);
+
+      payment = { providerRefunds: [reported(999), reported(1, { status: 'pending' })] };
+
+      assert.equal(await attempt(call), 'sent');
+    });
+
+    it('asks again later if the payment of a compensation cannot be read', async () => {
+      const call = await old(await aCompensation());
+      payment = new Error('503');
+
+      assert.match(await attempt(call), /^CallHeld for now: .*over an hour old/);
+      assert.equal(await minutesSinceAttempt(call), 120);
+    });
+
+    it('releases a hold on a card that nobody has captured, also without changes', async () => {
+      const call = await old(await aCompensation({}, { name: 'capture', state: 'pending' }));
+      hasChanges = false;
+
+      assert.equal(await attempt(call), 'sent');
+    });
+  });
+
+  it('counts a failed read as an attempt, so that a long outage needs no retry', async () => {
+    const call = await aRefund();
+    await failedAgo(call, '59 minutes');
+    payment = new Error('503');
+
+    await attempt(call);
+
+    assert.equal(await minutesSinceAttempt(call), 0);
+  });
+
+  it('gets the time of a stored call from its saga in the migration', async () => {
+    const calls = [await aRefund(), await aCompensation()];
+    for (const call of calls) await updatedAgo(call, '3 hours');
+    await query('alter table persistent_calls drop column last_attempt_at');
+    await query('drop table held_resolves');
+
+    const migration = new URL('../../migrations/orders/0031.do.held-calls.sql', import.meta.url);
+    await database.pool.query(await readFile(migration, 'utf8'));
+
+    assert.deepEqual(await Promise.all(calls.map(minutesSinceAttempt)), [180, 180]);
+  });
+});
