@@ -21,7 +21,7 @@ export const OUTDATED_RUN_MUTANTS: readonly TestMutant[] = [
   {
     name: 'an outdated run that loses its cancel',
     mistake: 'every cancel is in the row',
-    tests: outdated('keeps a cancel that only Temporal has'),
+    tests: outdated('keeps a cancel that only'),
     edits: [{ file: RULE, find: ' || run.isCancelRequested === true', replace: '' }],
   },
   {
@@ -39,7 +39,7 @@ export const OUTDATED_RUN_MUTANTS: readonly TestMutant[] = [
   {
     name: 'an outdated run replaced after its successor has completed',
     mistake: 'the run is still open when the start arrives',
-    tests: outdated('the first new run has completed'),
+    tests: outdated('buys once, if the second start arrives'),
     edits: [{ file: RUNS, find: "'ALLOW_DUPLICATE_FAILED_ONLY'", replace: "'ALLOW_DUPLICATE'" }],
   },
   {

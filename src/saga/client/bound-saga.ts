@@ -20,7 +20,7 @@ import type { Changed } from '../postgres/step-writer.js';
 import type { SagaOptions, StartOptions } from './options.js';
 import type { OutcomeToSave, OnCommit } from './outcomes.js';
 import type { Recovered } from './recovery/recovery.js';
-import type { HistoryFacts, HistoryOptions } from './recovery/sync-from-history.js';
+import type { HistoryFacts, HistoryOptions, Outdated } from './recovery/sync-from-history.js';
 import type { RowOptions, StartResult } from './start/idempotent-start.js';
 import type { Submission, Submitted } from './start/submit.js';
 import type { CompletedRun } from './temporal/runs.js';
@@ -165,7 +165,7 @@ type Internals<Input> = {
   storeHistoryFacts: (
     saga: Omit<SagaInstance, 'input'>,
     options?: HistoryOptions,
-  ) => Promise<Changed | undefined>;
+  ) => Promise<(Changed & Outdated) | undefined>;
 
   /** @internal */
   releaseOtherRuns: (saga: SagaRef, steps: readonly string[], own: string) => Promise<void>;

@@ -4,9 +4,11 @@ import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { within } from '../../util/within.js';
 import type { SagaRuntime } from '../client/bound-saga.js';
+import type { Outdated } from '../client/recovery/sync-from-history.js';
 import {
   detailsOf,
   END_FIELDS,
+  ERROR_FIELDS,
   errorText,
   findStep,
   isPending,
@@ -19,6 +21,7 @@ import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js
 import type { AttemptEnd } from '../postgres/calls.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
 import { CallInFlight, stepsForRun } from '../postgres/step-writer.js';
+import type { Changed } from '../postgres/step-writer.js';
 import { execution, isLaterRun } from './execution.js';
 
 /** Covers the time between taking the lease and starting the call, and between its end and the release. */
@@ -29,6 +32,8 @@ const RELEASE_WAIT_MS = REPORT_MARGIN_MS / 2;
 
 /** This message is shown only if the call is stuck. */
 const STILL_PENDING = 'The service has accepted the call, and its result is still pending';
+
+const STILL_REJECTED = 'The service has rejected the call, and no operator has retried it';
 
 export interface CallOutcome {
   readonly result?: unknown;
@@ -86,6 +91,7 @@ export async function leaseCall(
  * stuck call may start before its workflow has handled the signal.
  *
  * @returns the row with what the histories say.
+ * @throws the call's rejection, if an outdated run has left it waiting for an operator.
  */
 export async function recallRow(saga: SagaRuntime, context: StepContext, row: Row): Promise<Row> {
   const { workflowId, runId } = execution();
@@ -98,9 +104,20 @@ export async function recallRow(saga: SagaRuntime, context: StepContext, row: Ro
       { ...context, plan: [context.step], ...row },
       options,
     );
+    if (changed !== undefined) keepWaiting(changed, context);
     return { ...row, ...changed };
   }
   return row ?? saga.options.store.read(context.tenant, context.id);
+}
+
+/** Nobody has asked for the repair that replaces an outdated run, so it must not repeat a rejected call by itself. */
+function keepWaiting({ steps, waitingInOutdated }: Changed & Outdated, context: StepContext): void {
+  const field = persistentFieldOf(context);
+  const step = steps.find(({ name }) => name === context.step);
+  const handled = waitingInOutdated[context.step];
+  if (step === undefined || handled === undefined || isSettled(step, field)) return;
+  if ((step.interventions ?? []).length > handled) return;
+  throw ApplicationFailure.nonRetryable(step[ERROR_FIELDS[field]] ?? STILL_REJECTED);
 }
 
 function attemptEndOf(

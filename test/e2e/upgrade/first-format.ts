@@ -11,15 +11,20 @@ import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND } from './scenarios.js';
 import { compensationOf, untilChecked } from './staged-orders.js';
-import { untilStuck } from './stuck-calls.js';
+import { retryUnsuccessfully, untilStuck } from './stuck-calls.js';
 import { hasReached, ledgersOf } from './system.js';
 
 export type FirstRuns = Readonly<
-  Record<'signalled' | 'unsignalled' | 'restored' | 'confirmed' | 'resolvedRelease', Placed>
+  Record<
+    'signalled' | 'unsignalled' | 'restored' | 'confirmed' | 'resolvedRelease' | 'twoStuck',
+    Placed
+  >
 >;
 
 /** The confirmed order holds one, and so does the one whose release was resolved. */
 export const FIRST_RUNS_UNITS = 2;
+
+const REJECTED_RELEASE = { ...REJECTED_REFUND, operation: 'release' } as const;
 
 const BY_HAND = { who: 'ada', why: 'by hand' };
 
@@ -36,13 +41,32 @@ export async function stageFirstRuns(stack: RunningStack): Promise<FirstRuns> {
   const confirmed = await place(stack, ORDER);
   await ended(stack, confirmed.orderId);
   const resolvedRelease = await stageResolvedRelease(stack);
-  return { signalled, unsignalled, restored, confirmed, resolvedRelease };
+  const twoStuck = await stageTwoStuck(stack);
+  return { signalled, unsignalled, restored, confirmed, resolvedRelease, twoStuck };
+}
+
+/** Both services have rejected their compensation, and the payment service has also rejected a retry. */
+async function stageTwoStuck(stack: RunningStack): Promise<Placed> {
+  await stack.inventory.faults([LOST_RESERVATION_RESPONSE, REJECTED_RELEASE]);
+  await stack.payment.faults([REJECTED_REFUND]);
+  const order = await place(stack, ORDER);
+  const { orderId, sagaId } = order;
+  await until(() => hasReached(stack, orderId, LOST_RESERVATION_RESPONSE));
+  await stack.temporal.workflow.getHandle(sagaId).cancel();
+  await retryUnsuccessfully(stack, compensationOf(orderId), { ...REJECTED_REFUND, orderId }, 1);
+  await until(async () => {
+    const { pendingActivities, pendingWorkflowTask } = (
+      await stack.temporal.workflow.getHandle(sagaId).describe()
+    ).raw;
+    return !pendingActivities?.length && !pendingWorkflowTask;
+  });
+  await Promise.all([stack.inventory.faults([]), stack.payment.faults([])]);
+  return order;
 }
 
 /** Its refund is a local activity, so the history does not say that it has succeeded. */
 async function stageResolvedRelease(stack: RunningStack): Promise<Placed> {
-  const rejection = { ...REJECTED_REFUND, operation: 'release' } as const;
-  await stack.inventory.faults([LOST_RESERVATION_RESPONSE, rejection]);
+  await stack.inventory.faults([LOST_RESERVATION_RESPONSE, REJECTED_RELEASE]);
   const order = await place(stack, ORDER);
   const { orderId, sagaId } = order;
   await until(() => hasReached(stack, orderId, LOST_RESERVATION_RESPONSE));
@@ -107,6 +131,31 @@ export function itMigratesFirstRuns(current: () => [RunningStack, FirstRuns]): v
     );
     const body = { step: 'payment', ...BY_HAND };
     await stack.send(`/orders/${orderId}/undo/retry`, { token: 'ops-token', body });
+    await ended(stack, orderId);
+    assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
+  });
+
+  it('repeats only the one of two rejected calls that an operator retries', async () => {
+    const [stack, { twoStuck }] = current();
+    const { orderId } = twoStuck;
+    const retry = (step: string) =>
+      stack.send(`/orders/${orderId}/undo/retry`, {
+        token: 'ops-token',
+        body: { step, ...BY_HAND },
+      });
+    const repair = stack.temporal.workflow.getHandle(`repair-${orderId}`);
+
+    await retry('inventory');
+
+    await until(async () => {
+      const { events } = await repair.fetchHistory().catch(() => ({ events: [] }));
+      return events!.some(
+        ({ activityTaskScheduledEventAttributes: one }) =>
+          one?.activityType?.name === 'recordStuckCompensation',
+      );
+    });
+    assert.deepEqual(await ledgersOf(stack, orderId), ['charge', 'reserve', 'release']);
+    await retry('payment');
     await ended(stack, orderId);
     assert.deepEqual(await stack.payment.kinds(orderId), ['charge', 'refund']);
   });

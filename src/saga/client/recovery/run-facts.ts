@@ -40,6 +40,8 @@ export interface RunFacts {
   readonly reason: string | undefined;
   /** Whether the input is of an earlier version. */
   readonly isOutdated: boolean;
+  /** The stuck steps that the run was not retrying, each with the number of operators' retries that it had handled. */
+  readonly waiting: Readonly<Record<string, number>>;
 }
 
 /** An activity that calls a service. */
@@ -76,6 +78,8 @@ export async function readRunFacts(
   const called = new Set<string>();
   /** The number of local calls, by activity type. */
   const markers = new Map<string, number>();
+  const stuck = new Set<string>();
+  let handled: readonly OperatorAction[] = [];
   let reason: string | undefined;
   let isOutdated = false;
   const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>
@@ -94,8 +98,15 @@ export async function readRunFacts(
     await onEnded(event);
     await onSignal(event);
     await onMarker(event);
+    if (event.workflowTaskCompletedEventAttributes) handled = [...actions.values()];
   }
-  for (const call of open.values()) doubt(call);
+  for (const call of open.values()) {
+    doubt(call);
+    if ('name' in call) stuck.delete(call.name);
+  }
+  const retriesOf = (name: string): number =>
+    handled.filter(({ step, action, nth }) => step === name && action === 'retry' && nth > 0)
+      .length;
   return {
     steps: [...steps.values()],
     actions: [...actions.values()],
@@ -103,12 +114,14 @@ export async function readRunFacts(
     called: [...called],
     reason,
     isOutdated,
+    waiting: Object.fromEntries([...stuck].map((name) => [name, retriesOf(name)])),
   };
 
   function update(name: string, change: Partial<StepRecord>): void {
     const step = steps.get(name);
     if (step === undefined) return;
     const { interventions } = change;
+    if (change[persistent] === 'stuck') stuck.add(name);
     steps.set(name, mergeStep(step, change, true));
     if (interventions === undefined) return;
     if (!known.has(name)) known.set(name, interventions);

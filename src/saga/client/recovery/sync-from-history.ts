@@ -34,9 +34,16 @@ export interface HistoryOptions {
   readonly repairOnly?: boolean;
 }
 
+/** @internal */
+export interface Outdated {
+  /** `waiting` of the last run of an earlier input version. */
+  readonly waitingInOutdated: RunFacts['waiting'];
+}
+
 /** What the histories of all of a saga's runs say together. */
 export type HistoryFacts = Required<Pick<Report, 'recalled' | 'actions' | 'inDoubt'>> &
-  Pick<RunFacts, 'reason' | 'called' | 'isOutdated'>;
+  Pick<RunFacts, 'reason' | 'called' | 'isOutdated'> &
+  Outdated;
 
 export type HistorySync = ReturnType<typeof createHistorySync>;
 
@@ -80,6 +87,7 @@ export function createHistorySync<Input>(
           : all.flatMap(({ inDoubt }) => inDoubt),
       reason: all.find(({ reason }) => reason !== undefined)?.reason,
       isOutdated: all.some(({ isOutdated }) => isOutdated),
+      waitingInOutdated: all.findLast(({ isOutdated }) => isOutdated)?.waiting ?? {},
     };
   }
 
@@ -87,10 +95,13 @@ export function createHistorySync<Input>(
   async function storeHistoryFacts(
     saga: Saga,
     options: HistoryOptions = {},
-  ): Promise<Changed | undefined> {
+  ): Promise<(Changed & Outdated) | undefined> {
     const facts = await readHistories(saga, options);
     if (options.repairOnly && facts.recalled.length === 0) return undefined;
-    return store.recordFacts(saga, facts);
+    return {
+      ...(await store.recordFacts(saga, facts)),
+      waitingInOutdated: facts.waitingInOutdated,
+    };
   }
 
   /** Makes the resolves of a saga without an open run final. A closed run may have received one that it could not store. */
