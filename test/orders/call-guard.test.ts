@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { MockActivityEnvironment } from '@temporalio/testing';
+import { DefaultLogger } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.js';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
 import { createCallGuard } from '../../src/orders/mirror/call-guard.js';
@@ -69,7 +70,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     const activity = stepOfCall(call) === 'refund' ? guarded.refundAmount : guarded.refundPayment;
     const input = { orderId: call.orderId, key: `${call.sagaId}:refund` };
     const stepAttempt = { signal: new AbortController().signal, hasWaited };
-    return new MockActivityEnvironment({ attempt: nth })
+    return new MockActivityEnvironment({ attempt: nth }, { logger: new DefaultLogger('ERROR') })
       .run(() => activity(input as never, stepAttempt as never))
       .then(String, (error: Error & { type?: string; nonRetryable?: boolean }) =>
         error.type
@@ -101,6 +102,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     const orderId = await insertOrder(database.pool, 'demo', {
       status: 'compensating',
       decision: 'undo',
+      reason: 'out-of-stock',
       steps,
     });
     return leased({ orderId, sagaId: orderId });

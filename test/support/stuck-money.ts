@@ -17,9 +17,10 @@ export async function placeWithFault(
   stack: RunningStack,
   body: object = {},
   fault: object = REJECTS,
+  api: Pick<RunningStack, 'post'> = stack,
 ) {
   await stack.payment.faults([{ operation: 'refund', ...fault }]);
-  const { json } = await stack.post(
+  const { json } = await api.post(
     { userId: 'u1', amount: 3_000, currency: 'USD', ...body },
     { headers: { prefer: 'respond-async' } },
   );

@@ -5,7 +5,6 @@ import type { Refunds } from '../../orders/bind-refunds.js';
 import type { HeldResolves, Resolver } from '../../orders/mirror/held-resolves.js';
 import type { MoneyCall } from '../../orders/store/held-calls.js';
 import { Problem } from '../../platform/http/problem.js';
-import type { ProblemType } from '../../platform/http/problem.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { isRepeat } from '../../saga/postgres/index.js';
 import { within } from '../../util/within.js';
@@ -16,11 +15,11 @@ const HISTORY_WAIT_MS = 3_000;
 export const HELD_WARNING =
   'The call is held, and the money does not count as refunded yet. The hold of its step says what is still to pay. The resolve takes effect by itself once the provider shows that money.';
 
-/** The 409 for an action that a hold rules out. @param type the problem of a call that is not stuck. */
-export const heldProblem = (type: ProblemType, { orderId }: MoneyCall, { at }: Hold): Problem =>
+/** The 409 for an action that a hold rules out. @param notStuck the route's problem for a call that is not stuck. */
+export const heldProblem = ({ type, fields }: Problem, { at }: Hold): Problem =>
   new Problem(type, {
     detail: `A resolve has held this call since ${at}, and its operator may be refunding at the provider. Ask them first. Then retry it with liftHold, or resolve it with paidOutside.`,
-    fields: { orderId },
+    fields,
   });
 
 /** Lets a retry past the call's hold. @throws Problem unless the retry lifts it. */
@@ -31,12 +30,12 @@ export async function liftForRetry(
   retry: {
     readonly operator: string;
     readonly liftHold: boolean | undefined;
-    readonly notStuck: ProblemType;
+    readonly notStuck: () => Problem;
   },
 ): Promise<void> {
   if (hold === undefined) return;
-  if (!retry.liftHold) throw heldProblem(retry.notStuck, call, hold);
-  if (!(await holds.lift(call, retry.operator))) throw new Problem(retry.notStuck);
+  if (!retry.liftHold) throw heldProblem(retry.notStuck(), hold);
+  if (!(await holds.lift(call, retry.operator))) throw retry.notStuck();
 }
 
 export const isOwnHold = (by: Resolver, hold: Hold): boolean =>

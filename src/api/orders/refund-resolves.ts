@@ -28,9 +28,7 @@ export interface RefundResolve extends Resolver {
   readonly paidOutside: boolean;
 }
 
-export const NOT_STUCK = API_PROBLEMS['refund-not-stuck'];
-
-export const notStuck = (): Problem => new Problem(NOT_STUCK);
+export const notStuck = (): Problem => new Problem(API_PROBLEMS['refund-not-stuck']);
 
 const NOTHING_DUE =
   'The provider shows all the money of this refund, or another operator has acted first.';
@@ -100,7 +98,7 @@ async function holdRefund(
   const call = { orderId: order.id, sagaId: refund.refundId };
   const hold = await context.holds.hold(call, by);
   const read = await context.payments.readForHolds(order);
-  if (!isOwnHold(by, hold)) throw heldProblem(NOT_STUCK, call, hold);
+  if (!isOwnHold(by, hold)) throw heldProblem(notStuck(), hold);
 
   const { rows, row } = await rowsOf(context, order, refund);
   const resolve = resolveOf(moneyStepOf(row));

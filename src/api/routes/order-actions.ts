@@ -98,7 +98,7 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
       const { step, why, who = operator, liftHold } = request.body;
       requirePlanned(order, step);
       if (step === 'payment') {
-        const retry = { operator, liftHold, notStuck: NOT_STUCK };
+        const retry = { operator, liftHold, notStuck: () => notStuck(order) };
         await liftForRetry(holds, compensationOf(order), order.hold, retry);
       }
       if (!(await orders.signalOperator(order, 'retry', { step, who, operator, why })))
@@ -182,7 +182,7 @@ async function holdCompensation(
   const call = compensationOf(before);
   const hold = await holds.hold(call, by);
   const read = await payments.readForHolds(before);
-  if (!isOwnHold(by, hold)) throw heldProblem(NOT_STUCK, call, hold);
+  if (!isOwnHold(by, hold)) throw heldProblem(notStuck(before), hold);
 
   const after = await reread();
   const resolve = resolveOf(paymentStepOf(after));
@@ -202,7 +202,5 @@ function requirePlanned(order: SagaRow, step: string): void {
     throw invalid(`body/step must be one of ${planned.join(', ')} for this order.`);
 }
 
-const NOT_STUCK = API_PROBLEMS['undo-not-stuck'];
-
 const notStuck = ({ id: orderId }: SagaRow): Problem =>
-  new Problem(NOT_STUCK, { fields: { orderId } });
+  new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });

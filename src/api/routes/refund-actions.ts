@@ -8,7 +8,7 @@ import { refundSaga } from '../../workflows/refund-saga.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { liftForRetry } from '../orders/hold-rules.js';
-import { NOT_STUCK, notStuck, resolveRefund, rowsOf } from '../orders/refund-resolves.js';
+import { notStuck, resolveRefund, rowsOf } from '../orders/refund-resolves.js';
 import { invalid } from '../problems.js';
 import { closed, NoQuery, optional, text } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
@@ -110,7 +110,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       const command = { step, who, operator, why, terms: retryTerms(inAdditionTo) };
       if (targetOf(row.steps ?? [], { ...command, action: 'retry' }, 'state')?.name === 'refund') {
         const call = { orderId: order.id, sagaId: row.id };
-        await liftForRetry(holds, call, row.hold, { operator, liftHold, notStuck: NOT_STUCK });
+        await liftForRetry(holds, call, row.hold, { operator, liftHold, notStuck });
       }
       if (!(await refunds.signalOperator(row, 'retry', command))) throw notStuck();
       return reply.code(202).send(refund);

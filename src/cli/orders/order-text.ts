@@ -150,7 +150,7 @@ export const workflowErrorLines = (error: string | undefined): readonly string[]
 
 /** What an operator must know about a step's compensation, if anything. */
 export function compensationAdvice(step: StepDocument, facts: OrderFacts): string | undefined {
-  if (step.compensationState !== 'stuck' || hasResolve(step))
+  if (step.compensationState !== 'stuck' || hasResolve(step) || step.hold)
     return compensationInstruction(step, facts);
   return partialPaymentAdvice(step, facts.order) ?? whyStuck(step.name, step.compensationLastError);
 }

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { ended } from '../../support/money.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
-import { IS_DOWN, placeWithFault, SOLD_OUT } from '../../support/stuck-money.js';
+import { IS_DOWN, placeWithFault, REJECTS, SOLD_OUT } from '../../support/stuck-money.js';
 import type { StuckOrder } from '../../support/stuck-money.js';
 import { until } from '../../support/until.js';
+import { apiClient } from '../../support/wire.js';
 import { startReceiver } from '../../webhooks/support.js';
 import type { Event, Receiver } from '../../webhooks/support.js';
 
@@ -311,7 +312,8 @@ describe('a stuck call that returns money of an order of 3000', () => {
     }
 
     it('takes effect at once if the provider has only held the card', async () => {
-      const order = await placeWithFault(stack, { ...SOLD_OUT, capture: 'manual' });
+      const api = apiClient(await stack.startApi({ PAYMENT_CAPTURE: 'manual' }));
+      const order = await placeWithFault(stack, SOLD_OUT, REJECTS, api);
 
       await order.act('resolve');
 
