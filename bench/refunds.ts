@@ -1,7 +1,11 @@
 /** `npm run bench -- refunds [COUNTS…]`: what one order's refunds cost as their number grows, on the demo services. */
+import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
+import { refundKeyOf } from '../src/orders/store/refund-rows.js';
 import { createRefundStore } from '../src/orders/store/refunds.js';
+import { stepKeys } from '../src/saga/model/index.js';
+import { orderSaga } from '../src/workflows/order-saga.js';
 import { startStack } from '../test/support/stack.js';
 import type { WireResponse } from '../test/support/stack.js';
 import { median } from './median.js';
@@ -9,10 +13,15 @@ import { median } from './median.js';
 const SAMPLES = 5;
 const READERS = 8;
 
-const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [5, 50, 500];
+const COPY_REFUND = `
+  insert into order_refunds
+  select copy.* from (select * from order_refunds order by created_at limit 1) first,
+    jsonb_populate_record(null::order_refunds, replace(to_jsonb(first)::text, first.refund_id, $1)::jsonb) copy`;
+
+const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [10, 50, 500];
 if (
   !counts.every(
-    (count, index) => Number.isInteger(count) && count >= (counts[index - 1] ?? 0) + SAMPLES,
+    (count, index) => Number.isInteger(count) && count >= (counts[index - 1] ?? 1) + SAMPLES,
   )
 ) {
   throw new Error(
@@ -24,10 +33,14 @@ const stack = await startStack({});
 try {
   const { json } = expecting(201, await stack.post({ userId: 'ada', amount: 1_000_000 }));
   const orderId = String(json['orderId']);
-  const refundMs: number[] = [];
+  // The first refund warms the stack up, and is the one that is copied.
+  await refund(orderId);
+  let made = 1;
   for (const count of counts) {
-    while (refundMs.length < count) refundMs.push(await timeOf(() => refund(orderId)));
-    await report(orderId, refundMs);
+    for (; made < count - SAMPLES; made += 1) await copyRefund(orderId);
+    const refundMs: number[] = [];
+    for (; made < count; made += 1) refundMs.push(await timeOf(() => refund(orderId)));
+    await report(orderId, count, refundMs);
   }
 } finally {
   await stack.stop();
@@ -38,20 +51,35 @@ async function refund(orderId: string): Promise<void> {
   expecting(201, await stack.send(`/orders/${orderId}/refunds`, request));
 }
 
-async function report(orderId: string, refundMs: readonly number[]): Promise<void> {
+/** Makes a refund at the payment service and stores its row, without the time that a workflow takes. */
+async function copyRefund(orderId: string): Promise<void> {
+  const refundId = `REF-${randomUUID().replaceAll('-', '')}`;
+  const { key: chargeKey } = stepKeys(orderSaga, orderId, 'payment');
+  const service = `http://127.0.0.1:${stack.env['PAYMENT_PORT'] ?? ''}`;
+  const response = await fetch(`${service}/charges/${encodeURIComponent(chargeKey)}/refunds`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', 'idempotency-key': refundKeyOf(refundId) },
+    body: JSON.stringify({ orderId, amount: 1 }),
+  });
+  assert.equal(response.status, 201, await response.text());
+  await stack.ordersPool.query(COPY_REFUND, [refundId]);
+}
+
+async function report(orderId: string, count: number, refundMs: readonly number[]): Promise<void> {
   const list = async (): Promise<void> => {
-    expecting(200, await stack.get(`/orders/${orderId}/refunds`));
+    const { json } = expecting(200, await stack.get(`/orders/${orderId}/refunds`));
+    assert.equal((json['refunds'] as unknown[]).length, count);
   };
   const listMs: number[] = [];
   while (listMs.length < SAMPLES) listMs.push(await timeOf(list));
   const crowdMs = await timeOf(() => Promise.all(Array.from({ length: READERS }, list)));
   const figures = [
-    `one more in ${median(refundMs.slice(-SAMPLES)).toFixed(0)} ms`,
+    `one more in ${median(refundMs).toFixed(0)} ms`,
     `their list in ${median(listMs).toFixed(0)} ms`,
     `${READERS} lists at once in ${crowdMs.toFixed(0)} ms`,
     `${((await bytesOfRows(orderId)) / 1_000).toFixed(0)} kB from Postgres`,
   ];
-  process.stdout.write(`${refundMs.length} refunds: ${figures.join(', ')}\n`);
+  process.stdout.write(`${count} refunds: ${figures.join(', ')}\n`);
 }
 
 /** What Postgres sends for one read of the order's refunds. */
