@@ -358,7 +358,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.sagas.needingAttention(1);
     await stores.sagas.deleteFinished(['ORD-1']);
     await stores.sagas.withoutRow(['order-1']);
-    await stores.sagas.requireTables();
+    await orderStore(recording(database.pool, executed)).requireTables();
     const { owned } = await anOwnersOrder(false);
     await stores.sagas.decideToCompensate(anInput(owned), [], 'order-cancelled', 'repair');
     await stores.orders.countByStatus();
