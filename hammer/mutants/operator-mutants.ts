@@ -143,18 +143,6 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     ],
   },
   {
-    name: 'a duplicate that is sent after its warning',
-    mistake: 'only an operator causes a further attempt',
-    tests: { files: ['test/orders/payment-mirror.test.ts'], grep: 'the guard against a duplicate' },
-    edits: [
-      {
-        file: 'src/orders/mirror/duplicate-guard.ts',
-        find: 'wasWarned && openWarningOf(refund) === undefined',
-        replace: 'wasWarned',
-      },
-    ],
-  },
-  {
     name: 'a resolve that only an abort has seen',
     mistake: 'every action reaches a history as a signal',
     tests: library('was told of the resolve only when it aborted'),

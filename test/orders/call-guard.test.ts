@@ -6,6 +6,8 @@ import { DefaultLogger } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.js';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
 import { createCallGuard } from '../../src/orders/mirror/call-guard.js';
+import { readChangesOnce } from '../../src/orders/mirror/change-feed.js';
+import type { ChangeFeed } from '../../src/orders/mirror/change-feed.js';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
 import { createHeldCallStore, stepOfCall } from '../../src/orders/store/held-calls.js';
@@ -191,6 +193,15 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
           assert.match(result, isStopped ? /^PossibleDuplicate: / : /^sent$/);
       });
     }
+
+    it('stops a refund that was requested while the clock was ahead', async () => {
+      const call = await aRefund(undefined, { created_at: new Date(Date.now() + 3_600_000) });
+      await readChangesOnce({ store: mirror.store } as ChangeFeed, AbortSignal.abort());
+
+      payment = { providerRefunds: [reported(300)] };
+
+      assert.match(await attempt(call), /^PossibleDuplicate: /);
+    });
 
     it('sends a refund beside those that a retry has named, and no others', async () => {
       const retry = {

@@ -46,7 +46,7 @@ export async function readChangesOnce(feed: ChangeFeed, signal: AbortSignal): Pr
   try {
     await readPages(feed, signal);
   } finally {
-    await feed.store.requestOutdated();
+    await Promise.all([feed.store.requestOutdated(), feed.store.correctFutureRefunds()]);
     while (!signal.aborted) {
       const due = await feed.store.takeDue(BATCH);
       const results = await Promise.all(due.map((one) => read(feed, one)));

@@ -86,10 +86,10 @@ const isRecent = (time: string): string =>
  * A held attempt changes its saga's `updated_at`, so a call that falls back on that time keeps a copy. A reset can send a
  * bare signal again with a new time, so only a retry through the API counts.
  */
-const stateOf = (table: string, id: string, step: string, field: string): string => `
+const stateOf = (sagas: string, id: string, step: string, field: string): string => `
   with failed as (
     select coalesce(c.last_attempt_at, s.updated_at) as at
-    from persistent_calls c join ${table} s on s.${id} = c.saga_id
+    from persistent_calls c join ${sagas} s on s.${id} = c.saga_id
     where c.saga_id = $1 and c.step = '${step}'
       and (c.last_error is not null or s.steps @> '[{"name": "${step}", "${field}": "stuck"}]')
   ), kept as (

@@ -127,6 +127,11 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       await pool.query(REQUEST_OUTDATED);
     },
 
+    /** A refund that was requested while the clock was ahead would take the next dashboard refunds for earlier ones. */
+    async correctFutureRefunds(): Promise<void> {
+      await pool.query(CORRECT_FUTURE_REFUNDS);
+    },
+
     /** Takes due reads. One that is not finished comes due again, later the older it is. */
     takeDue: async (limit: number): Promise<readonly DueRead[]> =>
       (await pool.query<DueRead>(TAKE_DUE, [limit])).rows,
@@ -171,6 +176,9 @@ const ADVANCE = `
   with moved as (update payment_feed set cursor = $2, read_at = now() where cursor is not distinct from $1 returning 1),
   requested as (insert into payment_reads (order_id) select distinct unnest($3::text[]) from moved)
   select from moved`;
+
+const CORRECT_FUTURE_REFUNDS = `
+  update order_refunds set created_at = now() where status not in ('confirmed', 'cancelled') and created_at > clock_timestamp()`;
 
 const REQUEST_OUTDATED = `
   insert into payment_reads (order_id)

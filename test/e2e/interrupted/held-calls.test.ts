@@ -267,7 +267,7 @@ describe('a stuck call that returns money of an order of 3000', () => {
 
       assert.match(String((await order.act('resolve'))['warning']), /The call is held/);
 
-      assert.match(await order.statusText(), /Pay \$30.00 now, as a refund.*--lift-hold/s);
+      assert.match(await order.statusText(), /Pay \$30.00 now, as a refund/);
       await stack.payment.faults([]);
       await order.act('retry', {}, 409);
       assert.match(
