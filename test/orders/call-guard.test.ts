@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import type { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.js';
@@ -74,11 +75,10 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     const stepAttempt = { signal: new AbortController().signal, hasWaited };
     return new MockActivityEnvironment({ attempt: nth }, { logger: new DefaultLogger('ERROR') })
       .run(() => activity(input as never, stepAttempt as never))
-      .then(String, (error: Error & { type?: string; nonRetryable?: boolean }) =>
-        error.type
-          ? `${error.type}${error.nonRetryable ? '' : ' for now'}: ${error.message}`
-          : error.message,
-      );
+      .then(String, (error: unknown) => {
+        const { type, nonRetryable, message } = error as ApplicationFailure;
+        return type ? `${type}${nonRetryable ? '' : ' for now'}: ${message}` : message;
+      });
   }
 
   /** A refund of ¥300. */

@@ -13,7 +13,6 @@ import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.js
 import type { PaymentUpdateDependencies } from '../../src/orders/mirror/payment-updates.js';
 import { refundDocuments } from '../../src/orders/refund-documents.js';
 import { createOrderPeriods } from '../../src/orders/store/order-periods.js';
-import type { OrderRow } from '../../src/orders/store/order-rows.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import { limitsOf, parseConfig } from '../../src/platform/config.js';

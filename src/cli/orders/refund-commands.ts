@@ -105,7 +105,7 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
     .option(
       '--in-addition-to <id>',
       'pay it although someone has made this refund at the provider; may be repeated',
-      (id: string, earlier: readonly string[] = []) => [...earlier, id],
+      (id: string, earlier: string[] | undefined) => [...(earlier ?? []), id],
     )
     .action(
       (orderId: string | undefined, refundId: string | undefined, options: RetryRefundOptions) =>

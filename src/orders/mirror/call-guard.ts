@@ -46,7 +46,7 @@ export function createCallGuard(
   updates: Pick<PaymentUpdates, 'fresh'> | undefined,
 ) {
   return {
-    noteAttempt: calls.noteAttempt,
+    noteAttempt: (call: MoneyCall): Promise<void> => calls.noteAttempt(call),
 
     /** @returns undefined if the refund may be sent. @throws Error if the rows cannot be read. */
     async checkRefund(call: MoneyCall, attempt: RefundAttempt): Promise<Stop | undefined> {
