@@ -96,6 +96,8 @@ export function refundAdvice(
   );
 }
 
+const OWED_BOTH = 'Only if the customer is owed both';
+
 /** The commands that an operator runs next, if the refund has a stuck step that can be retried. */
 export function retryRefundHints({
   orderId,
@@ -112,11 +114,11 @@ export function retryRefundHints({
       if (hold) {
         return [
           `To pay by other means: ${command('resolve-refund', '--paid-outside')}`,
-          `To send it after all: ${command('retry-refund', `--lift-hold${both}`)}`,
+          `${both ? OWED_BOTH : 'To send it after all'}: ${command('retry-refund', `--lift-hold${both}`)}`,
         ];
       }
       return name === 'refund' && both
-        ? `Only if the customer is owed both: ${command('retry-refund', `--step refund${both}`)}`
+        ? `${OWED_BOTH}: ${command('retry-refund', `--step refund${both}`)}`
         : `Once the cause is fixed: ${command('retry-refund', `--step ${name}`)}`;
     });
 }
