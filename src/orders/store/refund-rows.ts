@@ -113,7 +113,7 @@ export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundSta
 export const moneyStepOf = ({ steps }: Pick<RefundRow, 'steps'>): StepRecord | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
-/** The terms of a refund's retry. A worker of 0.7.5 takes a retry without `bulk` for a decision to pay a duplicate. */
+/** The terms of a refund's retry. In a rolling deploy, an older worker would pay a duplicate after one without `bulk`. */
 export const retryTerms = (inAdditionTo: readonly string[] = []): object => ({
   bulk: true,
   ...(inAdditionTo.length > 0 && { inAdditionTo }),
