@@ -82,6 +82,7 @@ describe('explain and doctor', () => {
       await agrees(orderId, { ...NONE, charges: 1 });
       const said = await run(
         ...['ops', action, orderId, 'payment', '--who', 'ada', '--why', 'by bank transfer'],
+        ...(action === 'resolve' ? ['--paid-outside'] : []),
       );
       assert.match(
         said.out,
@@ -93,7 +94,7 @@ describe('explain and doctor', () => {
 
       await agrees(orderId, { ...NONE, charges: 1, refunds: action === 'retry' ? 1 : 0 });
       const { out } = await run('explain', orderId);
-      assert.match(out, new RegExp(`${action} at .* by ada \\(token ops\\): by bank transfer\n`));
+      assert.match(out, new RegExp(`${action} .*at .* by ada \\(token ops\\): by bank transfer\n`));
     });
   }
 

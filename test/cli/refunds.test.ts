@@ -100,7 +100,8 @@ describe('the command line, after the order', () => {
       const [listed, doctor] = [await run('ops', 'list-refunds'), await run('doctor')];
       const queue = await run('list', '--operator');
       await explained(orderId);
-      const settle = ['ops', `${action}-refund`, orderId, refundId, '--why', 'fixed'];
+      const way = action === 'resolve' ? ['--paid-outside'] : [];
+      const settle = ['ops', `${action}-refund`, orderId, refundId, '--why', 'fixed', ...way];
       const settled = await run(...settle);
       await until(async () => (await refundsOf(orderId))[0]?.status === 'succeeded');
       const late = await run(...settle);

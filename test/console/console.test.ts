@@ -320,6 +320,52 @@ describe('support console', function () {
     );
   });
 
+  it('lifts the hold of a refund, pays one outside, and sends a stopped one only with its checkbox', async () => {
+    const orderId = await place();
+    const stickRefund = async (amount: number): Promise<void> => {
+      await stack.payment.faults(REJECT_REFUNDS);
+      const headers = { 'idempotency-key': randomUUID(), prefer: 'respond-async' };
+      await stack.send(`/orders/${orderId}/refunds`, { body: { amount }, headers });
+      await until(async () => (await read(orderId)).attention.includes('refund-stuck'));
+      await stack.payment.faults([]);
+    };
+    const confirm = async (opener: string): Promise<void> => {
+      await press(opener);
+      await dialog().getByLabel('Reason').fill('agreed with the customer');
+      await page.keyboard.press('Enter');
+    };
+    const paid = async () =>
+      (await stack.payment.ledger(orderId))
+        .filter(({ kind }) => kind === 'refund')
+        .map(({ amount }) => amount);
+
+    await stickRefund(1_000);
+    await open(orderId);
+    await act('Resolve', 'in the dashboard', 'Through the provider');
+    await sees(main(), 'A resolve holds this call', 'Pay $10.00 now, as a refund');
+    await checkPage(page, 'held-refund');
+    await confirm('Lift the hold and retry');
+    await moneyIs('Charged $45.00, refunded $10.00');
+
+    await stickRefund(500);
+    await rehearse(orderId, 'refunds', { amount: 200 });
+    await page.reload();
+    await confirm('Retry');
+    await until(() => hasFocus(dialog().getByRole('checkbox')));
+    await checkPage(page, 'stopped-refund');
+    assert.deepEqual(await paid(), [1_000, 200]);
+    await dialog().getByRole('checkbox').check();
+    await dialog().getByRole('button', { name: 'Retry' }).click();
+    await moneyIs('Charged $45.00, refunded $17.00');
+
+    await stickRefund(300);
+    await page.reload();
+    await act('Resolve', 'in the dashboard', 'Through the provider');
+    await confirm('Pay outside');
+    await sees(main(), 'Pay $3.00 now, outside the provider');
+    assert.deepEqual(await paid(), [1_000, 200, 500]);
+  });
+
   it('asks which way the money of a resolve goes, and has no default', async () => {
     const orderId = await place(SOLD_OUT);
     await rehearse(orderId, 'refund-result', { status: 'failed' });
@@ -439,6 +485,13 @@ describe('support console', function () {
     await open(String(json['orderId']));
 
     await act('Resolve', 'the provider is down', 'Through the provider');
+
+    await sees(page.locator('.instruction'), 'Check the provider first', 'takes effect by itself');
+
+    // A bare signal counts on the operator's word.
+    await stack.temporal.workflow
+      .getHandle(String(json['sagaId']))
+      .signal('resolveUndo', { step: 'payment', who: 'ada', why: 'the provider is down' });
 
     await moneyIs('$45.00 resolved by an operator, outcome unknown: check the provider');
     await sees(entries(), 'Refund resolved by an operator');

@@ -187,6 +187,7 @@ describe('guarantee: nothing leaks', () => {
       expectStatus(await resolve('ops-token', { note: MARKERS.rejectedBody }), 400);
       expectStatus(await resolve('demo-token', { why: MARKERS.rejectedBody }), 403);
       expectStatus(await resolve('ops-token', {}), 202);
+      expectStatus(await resolve('ops-token', { paidOutside: true }), 202);
       await ended(stack, String(json['orderId']));
     } finally {
       await stack.payment.faults([]);

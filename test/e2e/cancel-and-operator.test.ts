@@ -149,7 +149,7 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
 
     const response = await stack.send(`/orders/${orderId}/undo/resolve`, {
       token: OPS,
-      body: { step: 'payment', why: 'refunded by bank transfer' },
+      body: { step: 'payment', why: 'refunded by bank transfer', paidOutside: true },
     });
 
     assert.equal(response.status, 202);
@@ -185,7 +185,7 @@ describe('guarantee: an order can be cancelled, and an operator can end a stuck 
     const resolve = (orderId: string) =>
       stack.send(`/orders/${orderId}/undo/resolve`, {
         token: OPS,
-        body: { step: 'payment', why: 'refunded by bank transfer' },
+        body: { step: 'payment', why: 'refunded by bank transfer', paidOutside: true },
       });
 
     const [onEarlier, onLater] = [await resolve(earlier), await resolve(later)];

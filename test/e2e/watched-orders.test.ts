@@ -50,7 +50,7 @@ describe('guarantee: an order can be watched to its end', () => {
   /** Retries an operator's resolve until the API has reconnected to Temporal. */
   const resolve = (location: string) =>
     until(async () => {
-      const body = { step: 'payment', why: 'refunded by bank transfer' };
+      const body = { step: 'payment', why: 'refunded by bank transfer', paidOutside: true };
       const response = await stack.send(`${location}/undo/resolve`, { token: 'ops-token', body });
       return response.status === 202;
     });

@@ -69,7 +69,7 @@ describe('faults: a workflow closes before its order ends, or runs for a long ti
 
     const resolved = await rig.send(`/orders/${orderId}/undo/resolve`, {
       token: 'ops-token',
-      body: { step: 'payment', who: 'ada', why: 'paid back by hand' },
+      body: { step: 'payment', who: 'ada', why: 'paid back by hand', paidOutside: true },
     });
     await failTasks(workflow, 4);
     await rig.payment.faults([]);

@@ -299,7 +299,7 @@ describe('an order whose money changes at Stripe', () => {
     assert.deepEqual([(await read(id)).attention, (await refund(id, {})).status], [[], 409]);
   });
 
-  it('warns if a bank debit has succeeded just before the resolve', async () => {
+  it('holds a resolve if a bank debit has succeeded just before it', async () => {
     sendWebhooks({ copies: () => 0 });
     const id = await place({ ...IN_STOCK, paymentMethod: 'pm_processing' });
     await stack.send(`/orders/${id}/cancel`, { body: {} });
@@ -309,7 +309,8 @@ describe('an order whose money changes at Stripe', () => {
     stripe.account.settle(intentOf(id), true);
 
     const { json } = await resolve(`${id}/undo`, 'payment');
-    assert.match(String(json['warning']), /payment has succeeded.*holds \$45\.00/);
+    assert.match(String(json['warning']), /The call is held/);
+    await untilOrder(id, ({ steps }) => steps[0]?.hold?.amountDue === 4_500);
   });
 
   describe('while the refund of a sold-out order is pending,', () => {
@@ -353,10 +354,10 @@ describe('an order whose money changes at Stripe', () => {
     const { refundId } = (await refund(id, { amount: 2_000 }, AT_ONCE)).json;
     assert.equal((await eventOf(id, 'refund.needs_attention'))['refundId'], refundId);
     await resolve(`${id}/refunds/${String(refundId)}`, 'refund');
-    await eventOf(id, 'refund.succeeded');
 
     inDashboard(id, 2_000);
 
+    assert.equal((await eventOf(id, 'refund.succeeded'))['refundId'], refundId);
     assert.equal((await refund(id, { amount: 1_000 })).status, 201);
     assert.deepEqual(
       [(await read(id)).amountRefunded, stripe.moneyOf(id).refunded],

@@ -105,9 +105,22 @@ describe('an operator who follows the output of status', () => {
   async function stickDuplicate(): Promise<void> {
     await stickRefund();
     await atProvider('refunds', { amount: 1_000 });
-    await fixAndRun('ops retry-refund')();
-    await until(async () => (await refunds())[0]?.warning !== undefined);
+    await clearFaults(stack);
+    await cli('ops', 'retry-refund', orderId, (await refunds())[0]!.refundId, '--why', 'fixed');
+    await until(async () => /^Not sent/.test((await refunds())[0]?.steps[0]?.lastError ?? ''));
     assert.equal((await payment()).providerRefunds.length, 1);
+  }
+
+  async function holdCompensation(): Promise<void> {
+    await stickCompensation();
+    await cli('ops', 'resolve', orderId, 'payment', '--why', 'in the dashboard');
+  }
+
+  async function holdRefund(): Promise<void> {
+    await stickRefund();
+    await clearFaults(stack);
+    const { refundId } = (await refunds())[0]!;
+    await cli('ops', 'resolve-refund', orderId, refundId, '--why', 'in the dashboard');
   }
 
   async function dispute(amount: number): Promise<void> {
@@ -151,6 +164,7 @@ describe('an operator who follows the output of status', () => {
 
   const KEPT = ['refund', 'ops resolve'];
   const STUCK = ['ops retry', 'ops resolve'];
+  const HELD_REFUND = ['ops resolve-refund', 'ops retry-refund'];
   const REFUNDED = { refunded: 3_000, says: /Refunded \$30.00/ };
 
   const STATES: Record<string, State> = {
@@ -243,7 +257,7 @@ describe('an operator who follows the output of status', () => {
     'a possible duplicate, if the customer is owed both': {
       arrange: stickDuplicate,
       offers: ['ops retry-refund'],
-      shows: /Only if the customer is owed both refunds: npx/,
+      shows: /Only if the customer is owed both: npx .* --in-addition-to re_/,
       follow: fixAndRun('ops retry-refund'),
       refunded: 2_000,
       says: /Charged \$30.00, refunded \$20.00$/m,
@@ -324,17 +338,53 @@ describe('an operator who follows the output of status', () => {
       refunded: 0,
       says: payOutside('$25.00'),
     },
-    'a resolve through the provider, whose refund is still owed': {
-      async arrange() {
-        await stickCompensation();
-        await cli('ops', 'resolve', orderId, 'payment', '--why', 'in the dashboard');
-        await untilOrder(({ status }) => status === 'cancelled');
-      },
-      offers: [],
-      shows: /Pay \$30.00 now, as one refund in the provider's dashboard/,
+    'a held compensation, by a refund at the provider': {
+      arrange: holdCompensation,
+      offers: STUCK,
+      shows: /Pay \$30.00 now, as a refund in the provider's dashboard/,
       follow: () => atProvider('refunds', { amount: 3_000 }),
       refunded: 3_000,
       says: /Pay nothing: the provider has refunded it/,
+    },
+    'a held compensation, by lifting its hold': {
+      arrange: holdCompensation,
+      offers: STUCK,
+      follow: () => run('ops retry'),
+      ...REFUNDED,
+    },
+    'a held compensation, paid by other means': {
+      arrange: holdCompensation,
+      offers: STUCK,
+      follow: () => run('ops resolve'),
+      refunded: 0,
+      says: payOutside('$30.00'),
+    },
+    'a held refund, by lifting its hold': {
+      arrange: holdRefund,
+      offers: HELD_REFUND,
+      shows: /Pay \$10.00 now, as a refund in the provider's dashboard/,
+      follow: () => run('ops retry-refund'),
+      refunded: 1_000,
+      says: /Charged \$30.00, refunded \$10.00$/m,
+    },
+    'a held refund, paid by other means': {
+      arrange: holdRefund,
+      offers: HELD_REFUND,
+      follow: () => run('ops resolve-refund'),
+      refunded: 0,
+      says: payOutside('$10.00'),
+    },
+    'a held refund beside a smaller one from the dashboard, if the customer is owed both': {
+      async arrange() {
+        await holdRefund();
+        await atProvider('refunds', { amount: 400 });
+        await until(async () => (await refunds())[0]?.steps[0]?.hold?.amountDue === 600);
+      },
+      offers: HELD_REFUND,
+      shows: /Pay \$6.00 now[^]*--lift-hold --in-addition-to re_/,
+      follow: () => run('ops retry-refund'),
+      refunded: 1_400,
+      says: /Charged \$30.00, refunded \$14.00$/m,
     },
   };
 

@@ -217,7 +217,7 @@ describe('guarantee: a refund happens once', () => {
 
     const resolved = await stack.send(`${path}/resolve`, {
       token: 'ops-token',
-      body: { why: 'paid by bank transfer', who: 'ada' },
+      body: { why: 'paid by bank transfer', who: 'ada', paidOutside: true },
     });
 
     assert.equal(resolved.status, 202);

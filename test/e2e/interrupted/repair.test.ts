@@ -83,7 +83,8 @@ describe('guarantee: no order stays half done', () => {
       (await steps()).every(({ compensationState }) => compensationState === 'stuck'),
     );
     const resolve = async (step: 'payment' | 'inventory') => {
-      const body = { step, who: 'ada', why: 'settled by other means' };
+      const paidOutside = step === 'payment' && !rejected.includes('charge');
+      const body = { step, who: 'ada', why: 'settled by other means', paidOutside };
       const response = await stack.send(`${path}/undo/resolve`, { token: 'ops-token', body });
       assert.equal(response.status, 202);
     };

@@ -6,12 +6,11 @@ import { command, jsonOf } from '../../cli/command.js';
 import { ended } from '../../support/money.js';
 import { shortTimeoutStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
+import { REJECTS, SOLD_OUT } from '../../support/stuck-money.js';
 import { until } from '../../support/until.js';
 import { apiClient } from '../../support/wire.js';
 
-const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const SLOW = { paymentMethod: 'pm_refund_pending' };
-const REJECTS = { fault: 'error-before', status: 422 };
 const OUTSIDE = { paidOutside: true };
 const FAILED = { status: 'failed' };
 
@@ -44,10 +43,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
       headers: { 'idempotency-key': randomUUID(), prefer },
     });
   const refundable = async () => (await requestRefund(9_999)).json['refundable'];
-  const paidByProvider = async () =>
-    (await stack.payment.kinds(orderId)).filter((kind) => kind === 'refund').length;
   const untilKept = (amount?: number) => until(async () => (await order()).amountKept === amount);
   const untilRefund = (status: string) => until(async () => (await refund()).status === status);
+  const untilResolved = () =>
+    path.endsWith('undo') ? ended(stack, orderId) : untilRefund('succeeded');
 
   async function place(body: object, fault?: object): Promise<void> {
     await stack.payment.faults(fault ? [{ operation: 'refund', ...fault }] : []);
@@ -74,8 +73,26 @@ describe('the money of an order of 3000 after a person steps in', () => {
   async function resolve(body?: object): Promise<string> {
     const { status, json, text } = await act('resolve', body);
     assert.equal(status, 202, text);
-    await (path.endsWith('undo') ? ended(stack, orderId) : untilRefund('succeeded'));
+    await untilResolved();
     return (json['warning'] as string | undefined) ?? '';
+  }
+
+  /** A bare signal counts at once on the operator's word, as the stored resolves of older releases do. */
+  async function resolveBySignal(): Promise<void> {
+    const step = path.endsWith('undo') ? 'payment' : 'refund';
+    const { rows } = await stack.ordersPool.query<{ id: string }>(
+      'select workflow_id as id from claims where resource_id = $1',
+      [step === 'payment' ? orderId : (await refund()).refundId],
+    );
+    const handle = stack.temporal.workflow.getHandle(rows[0]!.id);
+    await handle.signal('resolveUndo', { step, who: 'ada', why: 'by hand' });
+    await untilResolved();
+  }
+
+  async function resolveAndRefund(amount: number, body?: object): Promise<void> {
+    assert.equal((await act('resolve', body)).status, 202);
+    await atProvider('refunds', { amount });
+    await untilResolved();
   }
 
   async function assertRefused(says: RegExp, body?: object): Promise<void> {
@@ -110,6 +127,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
   describe('with a stuck refund of 1000', () => {
     it('follows the refund that was pending at the resolve', async () => {
       await stickRefund(SLOW, { fault: 'drop-after' });
+      // A rejection ends the attempts. One in flight would hold the resolve, which then has another warning.
+      await stack.payment.faults([{ operation: 'refund', ...REJECTS }]);
+      await act('retry');
+      await until(async () => (await refund()).steps[0]?.lastError?.includes('422') === true);
       await assertRefused(/is pending at the provider/);
 
       assert.match(await resolve(), /is pending at the provider/);
@@ -143,7 +164,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await stickRefund();
       assert.match(await statusText(), /Charged \$30.00, refund of \$10.00 stuck\n/);
 
-      await resolve();
+      await resolveBySignal();
 
       assert.match(await statusText(), /Charged \$30.00, refund of \$10.00 left to an operator\n/);
       assert.doesNotMatch(await statusText(), /refunded +\$|succeeded/);
@@ -155,7 +176,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
     it('is not unpaid in the audit once a dispute has returned its amount', async () => {
       await stickRefund();
-      await resolve();
+      await resolveBySignal();
 
       await atProvider('dispute', { amount: 1_000, status: 'lost' });
 
@@ -165,7 +186,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     it('asks what was paid during a partial dispute once the shop wins', async () => {
       await stickRefund();
       await atProvider('dispute', { amount: 500 });
-      await resolve();
+      await resolveBySignal();
       assert.match(
         await statusText(),
         /Pay only what they are still owed.*\$5.00 left to an operator/s,
@@ -194,8 +215,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
     it('follows a linked refund from the dashboard, and takes one payment outside after its failure', async () => {
       await stickRefund();
-      await resolve();
-      await atProvider('refunds', { amount: 1_000 });
+      await resolveAndRefund(1_000);
       assert.equal((await order()).amountRefunded, 1_000);
       await atProvider('refund-result', FAILED);
       await assertOwedAgain();
@@ -212,8 +232,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
     it('names the later refund that may have repaid a debt', async () => {
       await stickRefund();
-      await resolve();
-      await atProvider('refunds', { amount: 1_000 });
+      await resolveAndRefund(1_000);
       await atProvider('refund-result', FAILED);
       await assertOwedAgain();
       await stack.payment.faults([]);
@@ -233,7 +252,9 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       assert.match(await resolve(), /has made this refund/);
       path = older;
-      assert.match(await resolve(), /counts for another refund/);
+      assert.match(String((await act('resolve')).json['warning']), /The call is held/);
+      assert.equal((await refund()).steps[0]?.hold?.amountDue, 1_000);
+      assert.match(await resolve(OUTSIDE), /counts for another refund/);
 
       assert.equal((await refund()).providerRefundId, undefined);
     });
@@ -263,7 +284,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       await until(async () => (await refund()).warning === undefined);
       assert.doesNotMatch((await cli('list-refunds', orderId)).out, /pay nothing/);
-      assert.match(await resolve(), /refund re_\w+ of this amount has failed/);
+      assert.match(await resolve(OUTSIDE), /refund re_\w+ of this amount has failed/);
     });
 
     it('never links a payment outside, and reports a total above the charge', async () => {
@@ -292,7 +313,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
     it('reports a later refund from the dashboard that is not linked', async () => {
       await stickRefund();
-      await resolve();
+      await resolveBySignal();
 
       await atProvider('refunds', { amount: 1_200 });
 
@@ -302,33 +323,6 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await assertExplained(/later refund re_\w+ of 1200 at the provider has failed/);
     });
 
-    it('sends it beside a refund from the dashboard only on a retry after each warning', async () => {
-      const retryUntilWarnedOf = async (count: number) => {
-        assert.equal((await act('retry')).status, 202);
-        await until(async () => (await refund()).warning?.match(/re_/g)?.length === count);
-        assert.equal(await paidByProvider(), count);
-      };
-      await stickRefund();
-      await stack.payment.faults([]);
-
-      await atProvider('refunds', { amount: 1_000, notify: false });
-      await retryUntilWarnedOf(1);
-      await atProvider('refunds', { amount: 1_000, notify: false });
-      await retryUntilWarnedOf(2);
-      const { out } = await cli(
-        'ops',
-        'retry-refund',
-        orderId,
-        (await refund()).refundId,
-        '--why',
-        'both',
-      );
-
-      assert.match(out, /the customer gets both/);
-      await untilRefund('succeeded');
-      assert.equal(await paidByProvider(), 3);
-    });
-
     it('is retried with all others, except one that may be a duplicate', async () => {
       const retryAll = (...args: string[]) =>
         cli('ops', 'retry-refund', '--all', '--why', 'fixed', ...args);
@@ -336,7 +330,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       const held = await refund();
       await atProvider('refunds', { amount: 1_000 });
       await act('retry');
-      await until(async () => (await refund()).warning !== undefined);
+      await until(async () => /^Not sent/.test((await refund()).steps[0]?.lastError ?? ''));
       const { warning } = await refund();
       await stickRefund();
       const first = await refund();
@@ -363,31 +357,6 @@ describe('the money of an order of 3000 after a person steps in', () => {
       assert.deepEqual(listed('failed'), []);
       await until(async () => (await order()).amountRefunded === 2_000);
       assert.match((await retryAll()).out, new RegExp(`${held.refundId}: skipped. Not sent`));
-    });
-
-    it('stays held if a bulk retry is stored after the warning', async () => {
-      await stickRefund();
-      await stack.payment.faults([]);
-      await atProvider('refunds', { amount: 1_000 });
-      const { rows } = await stack.ordersPool.query<{ id: string }>(
-        'select workflow_id as id from order_refunds where order_id = $1',
-        [orderId],
-      );
-      const timesHeld = async () => {
-        const { events } = await stack.temporal.workflow.getHandle(rows[0]!.id).fetchHistory();
-        return events?.filter((one) =>
-          one.activityTaskFailedEventAttributes?.failure?.message?.startsWith('Not sent'),
-        ).length;
-      };
-
-      for (const count of [1, 2, 3]) {
-        assert.equal((await act('retry', { bulk: true })).status, 202);
-        await until(async () => (await timesHeld()) === count || (await paidByProvider()) > 1);
-        assert.equal(await paidByProvider(), 1);
-      }
-
-      await act('retry');
-      await untilRefund('succeeded');
     });
 
     it('keeps its date, and so its guard, if the request is repeated after a restore', async () => {
@@ -512,7 +481,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     for (const what of ['refunds', 'dispute']) {
       it(`is in the audit after a resolve, until the provider shows its ${what}`, async () => {
         await place(SOLD_OUT, REJECTS);
-        await resolve();
+        await resolveBySignal();
         assert.match(await auditDifferences(), /the payment .* shows no refund of its \$30.00/);
 
         await atProvider(what, {});
@@ -526,7 +495,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await atProvider('dispute', { amount: 500 });
       await until(async () => /leaves \$25.00 owed.*paid outside/.test(await statusText()));
 
-      await resolve(OUTSIDE);
+      assert.match(await resolve(OUTSIDE), /is disputed.*still holds \$25.00/);
 
       assert.match(
         await statusText(),
@@ -543,9 +512,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     it('keeps the money if a refund fails that was pending at a bare signal', async () => {
       await place({ ...SOLD_OUT, ...SLOW });
       await assertRefused(/is pending at the provider/);
-      const handle = stack.temporal.workflow.getHandle((await order()).sagaId);
-      await handle.signal('resolveUndo', { step: 'payment', who: 'ada', why: 'pending' });
-      await ended(stack, orderId);
+      await resolveBySignal();
 
       await atProvider('refund-result', FAILED);
 
@@ -556,7 +523,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     it('keeps the disputed part once the shop wins', async () => {
       await place(SOLD_OUT, REJECTS);
       await atProvider('dispute', { amount: 2_000 });
-      assert.match(await resolve(), /is disputed.*still holds \$10.00/);
+      await resolveBySignal();
       assert.match(await auditDifferences(), /the other \$10.00 were paid outside/);
 
       await atProvider('dispute', { status: 'won' });
@@ -575,7 +542,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
     it('says only that it may have returned too much if a resolve has no link', async () => {
       await place(SOLD_OUT, REJECTS);
-      await resolve();
+      await resolveBySignal();
 
       await atProvider('refunds', { amount: 1_000 });
 
@@ -586,8 +553,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await place(SOLD_OUT, REJECTS);
       await assertRefused(/returns no money/, { step: 'inventory' });
       for (const what of ['the compensation', 'money-kept']) {
-        await resolve({ why: what });
-        await atProvider('refunds', {});
+        await resolveAndRefund(3_000, { why: what });
         const { amountRefunded, amountSettled } = await order();
         assert.deepEqual([amountRefunded, amountSettled], [3_000, undefined], what);
         await atProvider('refund-result', FAILED);

@@ -111,7 +111,7 @@ describe('guarantee: the services and an operator together return money and stoc
     }));
 
   it('makes no call after a restore has lost a resolve that no worker has handled', () =>
-    runTrial(setting, 'partial refund', FAILING, async (trial) => {
+    runTrial(setting, 'partial refund', { ...FAILING, way: 'paidOutside' }, async (trial) => {
       await untilStuck(trial, 'refund');
       await untilCalls(trial, (await refundCalls(trial)) + 1);
       await resolveWithoutWorkers(trial, 'refund', true);

@@ -9,6 +9,7 @@ const TABLES = {
   claims: 'resource_id',
   operator_actions: 'saga_id',
   persistent_calls: 'saga_id',
+  held_resolves: 'saga_id',
   order_payments: 'order_id',
 };
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { HELD_WARNING } from '../../../src/api/orders/hold-rules.js';
 import { until } from '../../support/until.js';
 import type { Debt, Start, StepView, Subject, View } from './subject.js';
 
@@ -24,6 +25,8 @@ export function operatorOf(subject: Subject, way: Start['way']) {
   const { stack, services, type, path, debts, provider, log } = subject;
   const [money] = debts;
   const accepted: Accepted[] = [];
+  /** The reasons of the resolves that have only held their call so far. No history has them, and they may never take effect. */
+  const held = new Set<string>();
   const byHand = new Map<string, number>();
   let actions = 0;
   let lastSeen = '';
@@ -35,6 +38,7 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     const { status, text, json } = await stack.send(url, { token: 'ops-token', body });
     log.push(`${action} ${JSON.stringify(body)}: ${status}`);
     assert.ok([202, 404, 409, 503].includes(status), `The API returned ${status}: ${text}`);
+    if (json['warning'] === HELD_WARNING) held.add(body.why);
     // It has settled a debt that came back. A refund that was settled before can still take actions on its restock.
     const hasSettled =
       json['status'] === 'cancelled' || (body.paidOutside && json['status'] === 'succeeded');
@@ -45,17 +49,9 @@ export function operatorOf(subject: Subject, way: Start['way']) {
   /** @returns whether the API accepted it. */
   async function request(action: Action, step: string, namesStep = true): Promise<boolean> {
     const hasStep = type === 'order' || namesStep;
-    // After the warning, a retry would be the decision to pay both refunds.
-    if (
-      action === 'retry' &&
-      type === 'refund' &&
-      (await provider.read()).hasDashboardRefund &&
-      !(await isMoneySettled())
-    )
-      return false;
     const sent = { action, body: { why: newReason(action), ...(hasStep && { step }) } };
     const outside = { action, body: { ...sent.body, paidOutside: true } } as const;
-    // With a refund in the dashboard, `paidOutside` would be that decision too.
+    // With a refund in the dashboard, `paidOutside` would be the decision to pay both.
     const paysOutside =
       action === 'resolve' && way === 'paidOutside' && !(await provider.read()).hasDashboardRefund;
     for (const one of paysOutside ? [outside, sent] : [sent]) {
@@ -77,6 +73,9 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     const view = await subject.read();
     const seen = view === undefined ? 'not found' : summaryOf(view);
     if (seen !== lastSeen) log.push(`  reads ${(lastSeen = seen)}`);
+    for (const why of view?.steps.flatMap(reasonsOf) ?? []) held.delete(why);
+    const hold = moneyStepIn(view)?.hold;
+    if (hold?.amountDue) await followHold(hold, hold.amountDue);
     for (const debt of debts) {
       const step = view?.steps.find(({ name }) => name === debt.step);
       if (step !== undefined && !byHand.has(debt.step)) await followRunbook(debt, step);
@@ -96,6 +95,24 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     const reasons = view?.steps.flatMap((step) => [...new Set(reasonsOf(step))]) ?? [];
     assert.ok(new Set(reasons).size === reasons.length, 'One request acted on two steps.');
     return view;
+  }
+
+  /** The operator refunds what is due in the dashboard, or says that a bank transfer will follow. */
+  async function followHold(hold: NonNullable<StepView['hold']>, due: number): Promise<void> {
+    if (way !== 'dashboard') {
+      const index = accepted.findIndex(({ body }) => body.why === hold.why);
+      const body = { ...accepted[index]!.body, paidOutside: true } as const;
+      if (!held.has(hold.why) || !(await send({ action: 'resolve', body }))) return;
+      accepted[index] = { action: 'resolve', body };
+      held.delete(hold.why);
+      return;
+    }
+    const isUnknown = hold.outcomeUnknown ?? hold.paymentUnread;
+    if (isUnknown) await until(() => haveCallsEnded(money));
+    const { owed, returned } = await money.balance();
+    // The hold may not show yet what the operator has paid.
+    const amount = isUnknown || byHand.has(money.step) ? owed - returned : due;
+    if (amount > 0) await pay(money, amount);
   }
 
   async function followRunbook(debt: Debt, { state, outcomeUnknown }: StepView): Promise<void> {
@@ -145,13 +162,14 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     async isAboutToPay(): Promise<boolean> {
       const view = await look();
       const step = moneyStepIn(view);
+      if (step?.hold) return true;
       if (isSettled(step) || byHand.has(money.step)) return false;
       const ofStock = view?.steps.filter((one) => one !== step).flatMap(reasonsOf) ?? [];
       return accepted.some(
-        ({ action, body }) => action === 'resolve' && !ofStock.includes(body.why),
+        ({ action, body }) => action === 'resolve' && !held.has(body.why) && !ofStock.includes(body.why),
       );
     },
-    acceptedReasons: (): string[] => accepted.map(({ body }) => body.why),
+    acceptedReasons: (): string[] => accepted.map(({ body }) => body.why).filter((why) => !held.has(why)),
     returnedByHand: (step: string): number => byHand.get(step) ?? 0,
 
     /** Sends the first accepted resolve again, as a client does that lost the response. @returns false if there is none. */
@@ -169,4 +187,4 @@ export const reasonsOf = ({ interventions = [] }: StepView): string[] =>
   interventions.map(({ why }) => why);
 
 const summaryOf = ({ status, steps }: View): string =>
-  `${status}: ${steps.map((step) => `${step.name} ${step.state}${step.outcomeUnknown ? ' (outcome unknown)' : ''} [${reasonsOf(step).join(', ')}]`).join('; ')}`;
+  `${status}: ${steps.map((step) => `${step.name} ${step.state}${step.outcomeUnknown ? ' (outcome unknown)' : ''}${step.hold ? ` (held, ${step.hold.amountDue} due)` : ''} [${reasonsOf(step).join(', ')}]`).join('; ')}`;

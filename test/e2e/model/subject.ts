@@ -27,6 +27,12 @@ export interface StepView {
   readonly state: string;
   readonly waitingSince?: string;
   readonly outcomeUnknown?: true;
+  readonly hold?: {
+    readonly why: string;
+    readonly amountDue?: number;
+    readonly outcomeUnknown?: true;
+    readonly paymentUnread?: true;
+  };
   readonly interventions?: readonly { readonly action: string; readonly why: string }[];
 }
 
@@ -73,7 +79,7 @@ export interface Start {
   readonly release: Behavior;
   /** The provider leaves our refunds pending. */
   readonly hasSlowRefunds?: boolean;
-  /** How the operator returns money. Default: by bank transfer, without saying so. */
+  /** How the operator returns money. Default: by bank transfer, and says so only once the resolve is held. */
   readonly way?: 'paidOutside' | 'dashboard' | undefined;
 }
 

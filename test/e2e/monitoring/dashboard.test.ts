@@ -236,7 +236,7 @@ async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Se
         ),
       );
     });
-    const body = { step: 'payment', who: 'ada', why: 'seen in the ledger' };
+    const body = { step: 'payment', who: 'ada', why: 'seen in the ledger', paidOutside: true };
     await stack.send(`/orders/${orderId}/undo/resolve`, { token: 'ops-token', body });
     await ended(stack, orderId);
     return scraped;

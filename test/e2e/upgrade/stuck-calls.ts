@@ -1,5 +1,6 @@
 /** An operator's retry and resolve, in the form that every release accepts. */
 import assert from 'node:assert/strict';
+import { HELD_WARNING } from '../../../src/api/orders/hold-rules.js';
 import type { ServiceFault } from '../../support/downstream.js';
 import type { StepDocument } from '../../../src/orders/documents.js';
 import { until } from '../../support/until.js';
@@ -28,11 +29,13 @@ export async function readCall(system: System, { path, step }: Call) {
 export const untilStuck = (system: System, call: Call): Promise<void> =>
   until(async () => (await readCall(system, call)).state === 'stuck');
 
-async function act(system: System, { path, step }: Call, action: Action, why: string) {
+/** @returns whether the action has only held the call. */
+async function act(system: System, { path, step }: Call, action: Action, fields: object) {
   const isOrder = step === 'payment';
-  const request = { token: 'ops-token', body: { who: 'ada', why, ...(isOrder && { step }) } };
-  const { status, text } = await system.send(`${path}${isOrder ? '/undo' : ''}/${action}`, request);
+  const request = { token: 'ops-token', body: { who: 'ada', ...fields, ...(isOrder && { step }) } };
+  const { status, text, json } = await system.send(`${path}${isOrder ? '/undo' : ''}/${action}`, request);
   assert.equal(status, 202, text);
+  return json['warning'] === HELD_WARNING;
 }
 
 /** Retries a call that a fault keeps stuck. @returns its audit entries. */
@@ -44,7 +47,7 @@ export async function retryUnsuccessfully(
 ): Promise<Audit> {
   for (let count = 1; count <= retries; count += 1) {
     await untilStuck(system, call);
-    await act(system, call, 'retry', `attempt ${count}`);
+    await act(system, call, 'retry', { why: `attempt ${count}` });
     await until(async () => {
       const calls = await serviceOf(system, fault).calls(fault.orderId);
       const rejected = calls.filter(({ status }) => status === fault.status);
@@ -65,7 +68,9 @@ export async function assertSettles(
   const before = await readCall(system, call);
   assert.deepEqual([before.state, before.audit], ['stuck', earlier]);
 
-  await act(system, call, action, LAST_WHY);
+  const isHeld = await act(system, call, action, { why: LAST_WHY });
+  const outside = isHeld && { paidOutside: true };
+  if (outside) await act(system, call, action, { why: LAST_WHY, ...outside });
 
   const settled = action === 'retry' ? 'done' : 'resolved';
   await until(async () => (await readCall(system, call)).state === settled);
@@ -73,5 +78,5 @@ export async function assertSettles(
   const last = { action, who: 'ada', operator: 'ops', why: LAST_WHY, at: audit.at(-1)?.at };
   const resolvesMoney = action === 'resolve' && call.step !== 'restock';
   const unread = resolvesMoney && system.showsPaymentUnread && { paymentUnread: true };
-  assert.deepEqual(audit, [...earlier, { ...last, ...unread }]);
+  assert.deepEqual(audit, [...earlier, { ...last, ...unread, ...outside }]);
 }
