@@ -137,9 +137,10 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       return { order: current, isStale: failed !== undefined, isUnreadable: isForgotten };
     } catch (err) {
       logger.warn({ err, orderId: order.id }, 'could not read a payment; using its last state');
-      const isUnreadable = isLastingFailure(err);
-      if (!isUnreadable) await mirror.store.requestRead(order.id);
+      if (!isLastingFailure(err)) await mirror.store.requestRead(order.id);
       const partialCapture = partialCaptureOf(err) ?? order.partialCapture;
+      // A partial capture stays unreadable, whatever has failed this time.
+      const isUnreadable = isLastingFailure(err) || partialCapture !== undefined;
       return { order: { ...order, partialCapture }, isStale: true, isUnreadable };
     }
   }
