@@ -4,7 +4,7 @@ import type { OwnRefund } from '../../domain/money-facts.js';
 import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { partialCaptureAdvice } from '../../domain/partial-capture.js';
-import { coversOf, heldAt } from '../../domain/resolve-covers.js';
+import { coversOf, heldAt, restOf } from '../../domain/resolve-covers.js';
 import type { Covers } from '../../domain/resolve-covers.js';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
 import { withoutRefund } from '../../orders/store/order-rows.js';
@@ -90,9 +90,12 @@ function sameAmountWarning(
   own: OwnRefund,
   covers: Covers,
 ): string | undefined {
-  const links = [...covers.refunds.values()].map(({ linked }) => linked);
+  const all = [...covers.refunds.values()];
+  const links = all.map(({ linked }) => linked);
   const ofSameAmount = dashboardRefundsLike(own, payment);
-  const free = ofSameAmount.find((one) => isLive(one) && !links.includes(one));
+  const free = ofSameAmount.find(
+    (one) => isLive(one) && !links.includes(one) && restOf(one, all) > 0,
+  );
   if (free !== undefined)
     return `Someone has refunded this amount at the provider as ${free.id}. Pay only if the customer is owed both. ${NOT_WHILE_STUCK}`;
   const last = ofSameAmount.at(-1);
