@@ -210,6 +210,7 @@ describe('the guards of a refund of an order of 1000', () => {
       payment: { url: payment.url, token: undefined },
       refunds: { wake: () => Promise.resolve() },
       refundStore: store,
+      holds: { review: () => Promise.resolve(true) },
       logger: createLogger('test', 'silent'),
     } as unknown as PaymentUpdateDependencies);
     try {

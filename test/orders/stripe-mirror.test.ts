@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
+import { ApiError } from '../support/fake-stripe/account.js';
 import { startFakeStripe } from '../support/fake-stripe/server.js';
 import type { FakeStripe } from '../support/fake-stripe/server.js';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
@@ -122,8 +123,9 @@ describe('an order whose money changes at Stripe', () => {
     });
   }
 
-  it('warns of a resolve while the payment is unreadable, and reports the dispute that it has missed', async () => {
+  it('holds a resolve until its payment is permanently unreadable, and reports the dispute that it has missed', async () => {
     stripe.deny('refund');
+    let restoreReads = (): void => {};
     try {
       const id = await place(SOLD_OUT, AT_ONCE);
       await untilOrder(id, ({ status }) => status === 'needs_attention');
@@ -137,13 +139,21 @@ describe('an order whose money changes at Stripe', () => {
       );
       stripe.account.dispute(intentOf(id));
 
+      await resolve(`${id}/undo`, 'payment');
+      await untilOrder(id, ({ steps }) => steps[0]?.hold?.paymentUnread === true);
+
+      const missing = new ApiError(404, 'No such payment.', { code: 'resource_missing' });
+      restoreReads = stripe.reject('retrieve', missing, (path) => path.includes(intentOf(id)));
+      stripe.deny('refund');
       const { json } = await resolve(`${id}/undo`, 'payment');
+
       assert.match(String(json['warning']), /could not be read/);
       await untilOrder(
         id,
         ({ status, steps }) =>
           status === 'cancelled' && steps[0]?.interventions?.[0]?.paymentUnread === true,
       );
+      restoreReads();
       stripe.deny();
       stripe.account.dispute(intentOf(id), 'won');
 
@@ -153,6 +163,7 @@ describe('an order whose money changes at Stripe', () => {
         /could not be read and counts as paid, but the dispute is won/,
       );
     } finally {
+      restoreReads();
       stripe.deny();
     }
   });

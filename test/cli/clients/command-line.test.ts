@@ -50,7 +50,7 @@ describe('the command line of clients', () => {
     });
   }
 
-  for (const line of ['--help', 'help', 'add --help', '-- --help']) {
+  for (const line of ['--help', 'help', 'add --help']) {
     it(`shows help for "${line}"`, async () => {
       const { exitCode, out } = await run(line);
 

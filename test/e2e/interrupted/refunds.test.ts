@@ -89,7 +89,7 @@ describe('guarantee: a refund happens once', () => {
       [700, { money: 0, reservations: 0 }],
     );
     assert.deepEqual(bytesOf(await refund({ restock: true, who: 'ada' }, 'rest')), bytesOf(rest));
-    assert.equal((await refund()).json['type'], '/problems/refund-exceeds-charge');
+    assert.equal((await refund({})).json['type'], '/problems/refund-exceeds-charge');
     assert.deepEqual(
       (await refunds()).map(({ amount, reason, operator, who }) => [amount, reason, operator, who]),
       [

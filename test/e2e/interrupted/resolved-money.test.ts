@@ -271,19 +271,22 @@ describe('the money of an order of 3000 after a person steps in', () => {
       });
     }
 
-    it('withdraws the advice to pay nothing once the refund from the dashboard fails', async () => {
+    it('withdraws the advice to resolve it once the refund from the dashboard fails', async () => {
       await stickRefund();
       await atProvider('refunds', { amount: 1_000 });
       await act('retry');
       await until(
         async () => (await refund()).steps[0]?.lastError?.startsWith('Not sent') === true,
       );
-      assert.match((await cli('list-refunds', orderId)).out, /pay nothing/);
+      assert.match((await cli('list-refunds', orderId)).out, /If that is this refund’s money/);
 
       await atProvider('refund-result', FAILED);
 
       await until(async () => (await refund()).warning === undefined);
-      assert.doesNotMatch((await cli('list-refunds', orderId)).out, /pay nothing/);
+      assert.doesNotMatch(
+        (await cli('list-refunds', orderId)).out,
+        /If that is this refund’s money/,
+      );
       assert.match(await resolve(OUTSIDE), /refund re_\w+ of this amount has failed/);
     });
 

@@ -166,10 +166,12 @@ export function operatorOf(subject: Subject, way: Start['way']) {
       if (isSettled(step) || byHand.has(money.step)) return false;
       const ofStock = view?.steps.filter((one) => one !== step).flatMap(reasonsOf) ?? [];
       return accepted.some(
-        ({ action, body }) => action === 'resolve' && !held.has(body.why) && !ofStock.includes(body.why),
+        ({ action, body }) =>
+          action === 'resolve' && !held.has(body.why) && !ofStock.includes(body.why),
       );
     },
-    acceptedReasons: (): string[] => accepted.map(({ body }) => body.why).filter((why) => !held.has(why)),
+    acceptedReasons: (): string[] =>
+      accepted.map(({ body }) => body.why).filter((why) => !held.has(why)),
     returnedByHand: (step: string): number => byHand.get(step) ?? 0,
 
     /** Sends the first accepted resolve again, as a client does that lost the response. @returns false if there is none. */

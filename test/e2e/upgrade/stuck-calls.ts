@@ -33,7 +33,10 @@ export const untilStuck = (system: System, call: Call): Promise<void> =>
 async function act(system: System, { path, step }: Call, action: Action, fields: object) {
   const isOrder = step === 'payment';
   const request = { token: 'ops-token', body: { who: 'ada', ...fields, ...(isOrder && { step }) } };
-  const { status, text, json } = await system.send(`${path}${isOrder ? '/undo' : ''}/${action}`, request);
+  const { status, text, json } = await system.send(
+    `${path}${isOrder ? '/undo' : ''}/${action}`,
+    request,
+  );
   assert.equal(status, 202, text);
   return json['warning'] === HELD_WARNING;
 }
