@@ -82,6 +82,7 @@ describe('explain and doctor', () => {
       await agrees(orderId, { ...NONE, charges: 1 });
       const said = await run(
         ...['ops', action, orderId, 'payment', '--who', 'ada', '--why', 'by bank transfer'],
+        ...(action === 'resolve' ? ['--paid-outside'] : []),
       );
       assert.match(
         said.out,
@@ -93,7 +94,7 @@ describe('explain and doctor', () => {
 
       await agrees(orderId, { ...NONE, charges: 1, refunds: action === 'retry' ? 1 : 0 });
       const { out } = await run('explain', orderId);
-      assert.match(out, new RegExp(`${action} at .* by ada \\(token ops\\): by bank transfer\n`));
+      assert.match(out, new RegExp(`${action} .*at .* by ada \\(token ops\\): by bank transfer\n`));
     });
   }
 
@@ -252,7 +253,7 @@ describe('explain and doctor', () => {
     assert.equal(text.exitCode, 0, text.out);
     assert.match(text.out, /^ok +payment provider +demo: no money moves$/m);
     // Earlier tests leave unpaid resolves on this shared stack. orders/payment-mirror.test.ts tests that check.
-    assert.match(text.out, /\n(?:27 ok, 0|26 ok, 1) to look at, 0 failed\n$/);
+    assert.match(text.out, /\n(?:26 ok, 0|25 ok, 1) to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];

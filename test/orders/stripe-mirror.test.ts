@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
+import { ApiError } from '../support/fake-stripe/account.js';
 import { startFakeStripe } from '../support/fake-stripe/server.js';
 import type { FakeStripe } from '../support/fake-stripe/server.js';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
@@ -122,8 +123,9 @@ describe('an order whose money changes at Stripe', () => {
     });
   }
 
-  it('warns of a resolve while the payment is unreadable, and reports the dispute that it has missed', async () => {
+  it('holds a resolve until its payment is permanently unreadable, and reports the dispute that it has missed', async () => {
     stripe.deny('refund');
+    let restoreReads = (): void => {};
     try {
       const id = await place(SOLD_OUT, AT_ONCE);
       await untilOrder(id, ({ status }) => status === 'needs_attention');
@@ -137,13 +139,21 @@ describe('an order whose money changes at Stripe', () => {
       );
       stripe.account.dispute(intentOf(id));
 
+      await resolve(`${id}/undo`, 'payment');
+      await untilOrder(id, ({ steps }) => steps[0]?.hold?.paymentUnread === true);
+
+      const missing = new ApiError(404, 'No such payment.', { code: 'resource_missing' });
+      restoreReads = stripe.reject('retrieve', missing, (path) => path.includes(intentOf(id)));
+      stripe.deny('refund');
       const { json } = await resolve(`${id}/undo`, 'payment');
+
       assert.match(String(json['warning']), /could not be read/);
       await untilOrder(
         id,
         ({ status, steps }) =>
           status === 'cancelled' && steps[0]?.interventions?.[0]?.paymentUnread === true,
       );
+      restoreReads();
       stripe.deny();
       stripe.account.dispute(intentOf(id), 'won');
 
@@ -153,6 +163,7 @@ describe('an order whose money changes at Stripe', () => {
         /could not be read and counts as paid, but the dispute is won/,
       );
     } finally {
+      restoreReads();
       stripe.deny();
     }
   });
@@ -299,7 +310,7 @@ describe('an order whose money changes at Stripe', () => {
     assert.deepEqual([(await read(id)).attention, (await refund(id, {})).status], [[], 409]);
   });
 
-  it('warns if a bank debit has succeeded just before the resolve', async () => {
+  it('holds a resolve if a bank debit has succeeded just before it', async () => {
     sendWebhooks({ copies: () => 0 });
     const id = await place({ ...IN_STOCK, paymentMethod: 'pm_processing' });
     await stack.send(`/orders/${id}/cancel`, { body: {} });
@@ -309,7 +320,8 @@ describe('an order whose money changes at Stripe', () => {
     stripe.account.settle(intentOf(id), true);
 
     const { json } = await resolve(`${id}/undo`, 'payment');
-    assert.match(String(json['warning']), /payment has succeeded.*holds \$45\.00/);
+    assert.match(String(json['warning']), /The call is held/);
+    await untilOrder(id, ({ steps }) => steps[0]?.hold?.amountDue === 4_500);
   });
 
   describe('while the refund of a sold-out order is pending,', () => {
@@ -353,10 +365,10 @@ describe('an order whose money changes at Stripe', () => {
     const { refundId } = (await refund(id, { amount: 2_000 }, AT_ONCE)).json;
     assert.equal((await eventOf(id, 'refund.needs_attention'))['refundId'], refundId);
     await resolve(`${id}/refunds/${String(refundId)}`, 'refund');
-    await eventOf(id, 'refund.succeeded');
 
     inDashboard(id, 2_000);
 
+    assert.equal((await eventOf(id, 'refund.succeeded'))['refundId'], refundId);
     assert.equal((await refund(id, { amount: 1_000 })).status, 201);
     assert.deepEqual(
       [(await read(id)).amountRefunded, stripe.moneyOf(id).refunded],

@@ -89,7 +89,7 @@ describe('guarantee: a refund happens once', () => {
       [700, { money: 0, reservations: 0 }],
     );
     assert.deepEqual(bytesOf(await refund({ restock: true, who: 'ada' }, 'rest')), bytesOf(rest));
-    assert.equal((await refund()).json['type'], '/problems/refund-exceeds-charge');
+    assert.equal((await refund({})).json['type'], '/problems/refund-exceeds-charge');
     assert.deepEqual(
       (await refunds()).map(({ amount, reason, operator, who }) => [amount, reason, operator, who]),
       [
@@ -217,7 +217,7 @@ describe('guarantee: a refund happens once', () => {
 
     const resolved = await stack.send(`${path}/resolve`, {
       token: 'ops-token',
-      body: { why: 'paid by bank transfer', who: 'ada' },
+      body: { why: 'paid by bank transfer', who: 'ada', paidOutside: true },
     });
 
     assert.equal(resolved.status, 202);
