@@ -1,0 +1,80 @@
+/** What a resolve of an order's payment does. */
+import type { Static } from 'typebox';
+import { paymentStepOf, resolveOf } from '../../domain/money-facts.js';
+import { termsFor } from '../../domain/resolve-terms.js';
+import type { Resolver } from '../../orders/mirror/held-resolves.js';
+import type { MoneyCall } from '../../orders/store/held-calls.js';
+import type { OrderRow } from '../../orders/store/order-rows.js';
+import { Problem } from '../../platform/http/problem.js';
+import { isFinal } from '../../saga/model/index.js';
+import type { SagaRow } from '../../saga/postgres/index.js';
+import { API_PROBLEMS } from '../problems.js';
+import type { RouteContext } from '../routes/context.js';
+import { stateOf } from '../schemas/accepted-request.js';
+import type { AcceptedRequest } from '../schemas/accepted-request.js';
+import { HELD_WARNING, heldProblem, isOwnHold, recallHistories } from './hold-rules.js';
+import { isAsStored, refusePaidOutside, whyNotCompensation } from './resolve-rules.js';
+import { compensationWarning, warningField } from './resolve-warnings.js';
+
+type Accepted = Static<typeof AcceptedRequest>;
+
+/** Resolves the payment's stuck compensation, or settles `money-kept`. */
+export async function resolvePayment(
+  context: RouteContext,
+  stored: OrderRow,
+  by: Resolver,
+  paidOutside: boolean,
+): Promise<Accepted> {
+  const { orders, payments, mirror, holds } = context;
+  const isNew = resolveOf(paymentStepOf(stored)) === undefined;
+  if (isNew && !paidOutside && !isFinal(stored.status))
+    return holdCompensation(context, stored, by);
+
+  // A resolve covers only the money that the provider is known to hold by now.
+  const read = await payments.tryRead(stored);
+  const { order, isStale } = read;
+  const command = { ...by, terms: termsFor(order.payment, isStale, paidOutside) };
+  if (order.status === 'cancelled') {
+    if (!(await mirror.settle(order, command))) throw notStuck(order);
+  } else {
+    const isRepeat = resolveOf(paymentStepOf(order)) !== undefined;
+    if (paidOutside && !isRepeat) refusePaidOutside(order, whyNotCompensation(read));
+    const isTaken =
+      order.hold && !isRepeat
+        ? await holds.payOutside(order, compensationOf(order), by, isStale)
+        : await orders.signalOperator(order, 'resolve', { step: 'payment', ...command });
+    const after = await orders.options.store.read(order.tenant, order.id);
+    if (!isTaken || !isAsStored(resolveOf(after && paymentStepOf(after)), paidOutside))
+      throw notStuck(order);
+  }
+  return { ...stateOf(order), ...warningField(read, compensationWarning(order)) };
+}
+
+async function holdCompensation(
+  { orders, payments, mirror, holds }: RouteContext,
+  stored: OrderRow,
+  by: Resolver,
+): Promise<Accepted> {
+  const reread = async (): Promise<OrderRow> =>
+    (await mirror.store.read(stored.id))?.order ?? stored;
+  await recallHistories(orders, stored);
+  const before = await reread();
+  const step = paymentStepOf(before);
+  if (step?.compensationState !== 'stuck' || resolveOf(step)) throw notStuck(before);
+  const call = compensationOf(before);
+  const hold = await holds.hold(call, by);
+  const read = await payments.readForHolds(before);
+  if (!isOwnHold(by, hold)) throw heldProblem(notStuck(before), hold);
+
+  const after = await reread();
+  const resolve = resolveOf(paymentStepOf(after));
+  if (resolve === undefined && after.hold) return { ...stateOf(before), warning: HELD_WARNING };
+  if (resolve === undefined || !isOwnHold(by, resolve) || !isAsStored(resolve, false))
+    throw notStuck(after);
+  return { ...stateOf(before), ...warningField(read, compensationWarning(read.order)) };
+}
+
+export const compensationOf = ({ id }: OrderRow): MoneyCall => ({ orderId: id, sagaId: id });
+
+export const notStuck = ({ id: orderId }: SagaRow): Problem =>
+  new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
