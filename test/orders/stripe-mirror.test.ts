@@ -143,7 +143,7 @@ describe('an order whose money changes at Stripe', () => {
       await untilOrder(id, ({ steps }) => steps[0]?.hold?.paymentUnread === true);
 
       const missing = new ApiError(404, 'No such payment.', { code: 'resource_missing' });
-      restoreReads = stripe.reject('retrieve', missing, (path) => path.includes(intentOf(id)));
+      restoreReads = stripe.reject('list-refunds', missing);
       stripe.deny('refund');
       const { json } = await resolve(`${id}/undo`, 'payment');
 

@@ -66,7 +66,6 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     view?.steps.find(({ name }) => name === money.step);
   const isSettled = (step: StepView | undefined) =>
     ['done', 'resolved', 'refused'].includes(step?.state ?? '');
-  const isMoneySettled = async () => isSettled(moneyStepIn(await subject.read()));
 
   /** Reads the saga, and pays by hand if the runbook says so. */
   async function look(): Promise<View | undefined> {
