@@ -209,9 +209,10 @@ describe('guarantee: a refund happens once', () => {
     const accepted = await refund({ amount: 1_000 }, 'k', { prefer: 'respond-async' });
     const path = accepted.headers.get('location')!;
     await until(async () => (await stack.get(path)).json['needsAttention'] === true);
-    const [stuck] = (await stack.get('/refunds/needing-attention', 'ops-token')).json[
+    const listed = (await stack.get('/refunds/needing-attention', 'ops-token')).json[
       'refunds'
     ] as RefundDocument[];
+    const stuck = listed.find((one) => one.orderId === orderId);
     assert.match(stuck?.steps[0]?.lastError ?? '', /refunds returned 503/);
     assert.equal((await refund({ amount: 1 })).json['refundable'], 0);
 
