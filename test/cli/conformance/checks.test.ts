@@ -231,6 +231,7 @@ const AWARDS: Contract = {
     rejectionProblem: undefined,
     needsKey: true,
     echoedFields: [],
+    checksState: false,
   },
   compensation: {
     path: '/revocations',
