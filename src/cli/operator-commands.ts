@@ -119,6 +119,7 @@ Example:
   npx order-saga ops resolve ORD-0190… payment --who ada --paid-outside --why "bank transfer"`,
   )
     .addOption(paidOutsideOption())
+    .addOption(liftHoldOption())
     .argument('<order>', 'an order id, ORD-…')
     .addArgument(
       new Argument('<step>', 'the step whose compensation is stuck')

@@ -11,6 +11,7 @@ import {
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
 import type { ReportedRefund } from './payment-contract.js';
 import { coversOf, heldAt, restOf } from './resolve-covers.js';
+import { isPaidOutside } from './resolve-terms.js';
 import type { PaidBy } from './resolve-terms.js';
 
 export interface Due {
@@ -41,13 +42,15 @@ export function duesOfRefunds(
   refunds: readonly OwnRefund[],
   record: PaymentRecord | null,
 ): Map<string, Due> {
-  const free = freeMoneyOf(order, refunds, record);
   const heldSince = ({ hold }: OwnRefund): string => hold?.at ?? '';
   const held = refunds
     .filter(({ state, resolve, hold }) => state === 'stuck' && !resolve && hold && !hold.terms)
     .sort((one, other) => heldSince(one).localeCompare(heldSince(other)));
+  const free = freeMoneyOf(order, refunds, record, held[0]?.hold?.at ?? '');
   const atProvider = record ? heldAt(order, { view: record.view }) : Infinity;
   let unpromised = atProvider;
+  for (const { own, amount } of free.promised)
+    take(dashboardRefundsFor(own, record).filter(free.precedesHolds), amount);
   return new Map(held.map((one) => [one.id, dueOf(one)]));
 
   function dueOf(own: OwnRefund): Due {
@@ -82,22 +85,48 @@ export function duesOfRefunds(
   }
 }
 
-/** The money of the live dashboard refunds, by id, and of the dispute, that no other resolve counts or is about to. */
+interface FreeMoney {
+  /** What no resolve counts of each live dashboard refund, by id. */
+  readonly refunds: Map<string, number>;
+  disputed: number;
+  /** The resolves on an operator's word that no refund is linked with. They may have been paid in other amounts. */
+  readonly promised: readonly { readonly own: OwnRefund; readonly amount: number }[];
+  readonly precedesHolds: (refund: ReportedRefund) => boolean;
+}
+
+/**
+ * A resolve on an operator's word keeps its count without a refund. So a refund that follows a hold's instruction goes to
+ * the holds, and only an earlier one to that resolve first.
+ */
 function freeMoneyOf(
   order: OrderFacts,
   refunds: readonly OwnRefund[],
   record: PaymentRecord | null,
-): { readonly refunds: Map<string, number>; disputed: number } {
-  const all = coversOf(order, refunds.map(asIfFinal), record);
+  heldSince: string,
+): FreeMoney {
+  const final = refunds.map(asIfFinal);
+  const all = coversOf(order, final, record);
   const covers = [...all.refunds.values(), ...all.settlements, all.compensation ?? []].flat();
+  const precedesHolds = ({ createdAt }: ReportedRefund): boolean =>
+    Date.parse(createdAt) < Date.parse(heldSince);
   const free = providerRefundsOf(record)
     .filter((one) => isDashboardRefund(one) && isLive(one))
-    .filter((one) => !covers.some(({ linked }) => linked === one));
-  const ofLive = refunds.filter(isLive).map(({ id }) => all.refunds.get(id)?.disputed ?? 0);
-  const disputed = ofLive.reduce((rest, one) => rest - one, amountDisputed(record?.view.dispute));
+    .filter((one) => !precedesHolds(one) || !covers.some(({ linked }) => linked === one));
+  const live = final.filter(isLive).flatMap((own) => {
+    const cover = all.refunds.get(own.id);
+    return cover ? { own, ...cover } : [];
+  });
+  const disputed = live.reduce(
+    (rest, one) => rest - (one.disputed ?? 0),
+    amountDisputed(record?.view.dispute),
+  );
   return {
     refunds: new Map(free.map((one) => [one.id, restOf(one, covers)])),
     disputed: Math.max(0, disputed),
+    promised: live
+      .filter(({ linked, resolve }) => linked === undefined && !isPaidOutside(resolve))
+      .map(({ own, byOperator }) => ({ own, amount: byOperator })),
+    precedesHolds,
   };
 }
 

@@ -162,13 +162,16 @@ export const dashboardRefundsLike = (
 ): ReportedRefund[] =>
   dashboardRefundsFor(own, record).filter(({ amount }) => amount === own.amount);
 
-/** The live dashboard refunds that keep an own one from being sent. A repeat of a sent refund only asks for its state. */
-export function refundsThatStop(own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] {
-  const isUnsent = own.amount > 0 && isLive(own) && !isEnded(own);
-  return isUnsent && refundUnder(own.key, record?.view) === undefined
-    ? dashboardRefundsFor(own, record).filter(isLive)
-    : [];
+/** The live dashboard refunds that a resolve of an open own one could take. */
+export function refundsToJoin(own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] {
+  const sent = refundUnder(own.key, record?.view);
+  const isOpen = own.amount > 0 && isLive(own) && !isEnded(own);
+  return isOpen && !(sent && isLive(sent)) ? dashboardRefundsFor(own, record).filter(isLive) : [];
 }
+
+/** They also keep it from being sent. A repeat of a sent refund only asks for its state. */
+export const refundsThatStop = (own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] =>
+  refundUnder(own.key, record?.view) ? [] : refundsToJoin(own, record);
 
 export const refundUnder = (
   key: string,

@@ -121,7 +121,9 @@ export function coversOf(
       const whole = known.find((one) => one.id === id);
       return whole ? { ...whole, amount } : [];
     });
-    const sent = reported.find((one) => one.refundKey === own.key && wasLive(one));
+    const sent = reported.find(
+      (one) => one.refundKey === own.key && wasLive(one) && sameIn(view, one)?.status !== 'failed',
+    );
     if (sent) return { resolve, linked: sent, byOperator: 0, parts, isReleased: true };
 
     const dispute = disputed > 0 ? disputeSince(view) : undefined;

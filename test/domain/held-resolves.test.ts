@@ -20,6 +20,10 @@ function summaryOf(story: Story): string {
 const held = (...amounts: number[]): Story =>
   amounts.reduce((story, amount) => story.stuckRefund(amount).holdRefund(), new Story('confirmed'));
 
+/** Two stuck refunds, of which the first has a resolve on its operator's word. */
+const besideStored = (): Story =>
+  new Story('confirmed').stuckRefund(1_000).stuckRefund(1_000).resolveRefund('plain', 1);
+
 describe('a held resolve of a refund of an order of 3000', () => {
   const CASES: readonly (readonly [string, () => Story, string])[] = [
     ['counts nothing while nobody has paid', () => held(1_000), 'due 1000, 0'],
@@ -80,15 +84,30 @@ describe('a held resolve of a refund of an order of 3000', () => {
       'succeeded, re_1 2000 succeeded, 3000',
     ],
     [
-      'leaves a stored resolve its refund',
+      'leaves a stored resolve the refund that was made before the hold',
+      () => besideStored().dashboardRefund(1_000).holdRefund(),
+      'succeeded, due 1000, 1000',
+    ],
+    [
+      'leaves it those of other amounts too, which keep its count',
+      () => besideStored().dashboardRefund(400).dashboardRefund(700).holdRefund(),
+      'succeeded, due 900, re_1 400 succeeded, re_2 700 succeeded, 2100',
+    ],
+    [
+      'takes the refund that follows its hold, although a stored resolve has that amount',
+      () => besideStored().holdRefund().dashboardRefund(1_000),
+      'succeeded, succeeded, 2000',
+    ],
+    [
+      'takes a refund that replaces its call’s failed one',
       () =>
         new Story('confirmed')
           .stuckRefund(1_000)
-          .resolveRefund()
-          .stuckRefund(1_000)
+          .callLands('succeeded')
+          .refundEnds('failed')
           .holdRefund()
           .dashboardRefund(1_000),
-      'succeeded, due 1000, 1000',
+      'succeeded, 1000',
     ],
     [
       'counts a pending refund as pending',

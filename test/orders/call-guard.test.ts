@@ -63,7 +63,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     const send = () => (serviceFails ? Promise.reject(new Error('503')) : Promise.resolve('sent'));
     const guard = createCallGuard(
       mirror.store,
-      createHeldCallStore(database.pool),
+      createHeldCallStore(database.pool, hasChanges),
       hasChanges ? { fresh } : undefined,
     );
     const guarded = withGuardedCalls(
@@ -231,7 +231,9 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
         beforeEach(async () => void ([call, hasChanges] = [await aCall(), changes]));
 
         it('stops it while a resolve holds it, whatever a retry says', async () => {
-          await createHeldCallStore(database.pool).hold(call, BY);
+          await createHeldCallStore(database.pool, changes).hold(call, BY);
+          const reads = await query('select from payment_reads where order_id = $1', call.orderId);
+          assert.equal(reads.length, changes ? 1 : 0);
           await retriedAgo(call, '0');
 
           assert.match(await attempt(call), /^CallHeld: Not sent: an operator has resolved it/);

@@ -18,7 +18,7 @@ export const HELD_WARNING =
 /** The 409 for an action that a hold rules out. @param notStuck the route's problem for a call that is not stuck. */
 export const heldProblem = ({ type, fields }: Problem, { at }: Hold): Problem =>
   new Problem(type, {
-    detail: `A resolve has held this call since ${at}, and its operator may be refunding at the provider. Ask them first. Then retry it with liftHold, or resolve it with paidOutside.`,
+    detail: `A resolve has held this call since ${at}, and its operator may be refunding at the provider. Ask them first. Then send liftHold, with a retry or with paidOutside.`,
     fields,
   });
 
@@ -36,6 +36,18 @@ export async function liftForRetry(
   if (hold === undefined) return;
   if (!retry.liftHold) throw heldProblem(retry.notStuck(), hold);
   if (!(await holds.lift(call, retry.operator))) throw retry.notStuck();
+}
+
+/** A colleague may be refunding at the provider just then. @throws Problem unless the hold is the operator's own, or they lift it. */
+export function requireTakeover(
+  hold: Hold,
+  by: Resolver,
+  liftHold: boolean,
+  notStuck: () => Problem,
+): void {
+  const areNamed = by.who !== by.operator && hold.who !== hold.operator;
+  const isColleagues = by.operator !== hold.operator || (areNamed && by.who !== hold.who);
+  if (isColleagues && !liftHold) throw heldProblem(notStuck(), hold);
 }
 
 export const isOwnHold = (by: Resolver, hold: Hold): boolean =>

@@ -12,7 +12,13 @@ import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from '../routes/context.js';
 import { stateOf } from '../schemas/accepted-request.js';
 import type { AcceptedRequest } from '../schemas/accepted-request.js';
-import { HELD_WARNING, heldProblem, isOwnHold, recallHistories } from './hold-rules.js';
+import {
+  HELD_WARNING,
+  heldProblem,
+  isOwnHold,
+  recallHistories,
+  requireTakeover,
+} from './hold-rules.js';
 import { isAsStored, refusePaidOutside, whyNotCompensation } from './resolve-rules.js';
 import { compensationWarning, warningField } from './resolve-warnings.js';
 
@@ -23,7 +29,7 @@ export async function resolvePayment(
   context: RouteContext,
   stored: OrderRow,
   by: Resolver,
-  paidOutside: boolean,
+  { paidOutside, liftHold }: { readonly paidOutside: boolean; readonly liftHold: boolean },
 ): Promise<Accepted> {
   const { orders, payments, mirror, holds } = context;
   const isNew = resolveOf(paymentStepOf(stored)) === undefined;
@@ -39,10 +45,11 @@ export async function resolvePayment(
   } else {
     const isRepeat = resolveOf(paymentStepOf(order)) !== undefined;
     if (paidOutside && !isRepeat) refusePaidOutside(order, whyNotCompensation(read));
-    const isTaken =
-      order.hold && !isRepeat
-        ? await holds.payOutside(order, compensationOf(order), by, isStale)
-        : await orders.signalOperator(order, 'resolve', { step: 'payment', ...command });
+    const hold = isRepeat ? undefined : order.hold;
+    if (hold) requireTakeover(hold, by, liftHold, () => notStuck(order));
+    const isTaken = hold
+      ? await holds.payOutside(order, compensationOf(order), by, isStale)
+      : await orders.signalOperator(order, 'resolve', { step: 'payment', ...command });
     const after = await orders.options.store.read(order.tenant, order.id);
     if (!isTaken || !isAsStored(resolveOf(after && paymentStepOf(after)), paidOutside))
       throw notStuck(order);

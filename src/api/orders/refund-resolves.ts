@@ -13,7 +13,13 @@ import { isFinal, isSettled } from '../../saga/model/index.js';
 import { targetOf } from '../../saga/postgres/index.js';
 import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from '../routes/context.js';
-import { HELD_WARNING, heldProblem, isOwnHold, recallHistories } from './hold-rules.js';
+import {
+  HELD_WARNING,
+  heldProblem,
+  isOwnHold,
+  recallHistories,
+  requireTakeover,
+} from './hold-rules.js';
 import {
   isAsStored,
   NO_MONEY,
@@ -26,6 +32,7 @@ import { refundWarning, warningField } from './resolve-warnings.js';
 export interface RefundResolve extends Resolver {
   readonly step: string | undefined;
   readonly paidOutside: boolean;
+  readonly liftHold: boolean;
 }
 
 export const notStuck = (): Problem => new Problem(API_PROBLEMS['refund-not-stuck']);
@@ -40,7 +47,8 @@ export async function resolveRefund(
   readRefund: () => Promise<RefundDocument>,
   resolve: RefundResolve,
 ): Promise<RefundDocument> {
-  const { step, paidOutside, ...by } = resolve;
+  const { step, paidOutside, who, operator, why } = resolve;
+  const by = { who, why, ...(operator && { operator }) };
   const known = await readRefund();
   if (paidOutside && (step === 'restock' || known.amount === 0))
     refusePaidOutside(stored, NO_MONEY);
@@ -119,7 +127,7 @@ async function resolveStuck(
   context: RouteContext,
   read: PaymentRead,
   refund: RefundDocument,
-  { step: named, paidOutside, ...by }: RefundResolve,
+  { step: named, paidOutside, liftHold, ...by }: RefundResolve,
 ): Promise<RefundDocument> {
   const { order, isStale } = read;
   const { row: before } = await rowsOf(context, order, refund);
@@ -132,6 +140,7 @@ async function resolveStuck(
   }
   const step = paidOutside ? 'refund' : named;
   if (isNew && before.hold) {
+    requireTakeover(before.hold, by, liftHold, notStuck);
     const call = { orderId: order.id, sagaId: before.id };
     if (!(await context.holds.payOutside(order, call, by, isStale)))
       refusePaidOutside(order, NOTHING_DUE);

@@ -103,11 +103,13 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, paidOutside = false } = request.body;
+      const { step, why, who = operator, paidOutside = false, liftHold = false } = request.body;
       requirePlanned(order, step);
       const by = { who, operator, why };
       if (step === 'payment')
-        return reply.code(202).send(await resolvePayment(context, order, by, paidOutside));
+        return reply
+          .code(202)
+          .send(await resolvePayment(context, order, by, { paidOutside, liftHold }));
       if (paidOutside) refusePaidOutside(order, NO_MONEY);
       if (!(await orders.signalOperator(order, 'resolve', { step, ...by }))) throw notStuck(order);
       return reply.code(202).send(stateOf(order));

@@ -132,8 +132,8 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, paidOutside = false } = request.body;
-      const resolve = { step, who, operator, why, paidOutside };
+      const { step, why, who = operator, paidOutside = false, liftHold = false } = request.body;
+      const resolve = { step, who, operator, why, paidOutside, liftHold };
       const read = (): ReturnType<typeof readRefund> => readRefund(context, request);
       return reply.code(202).send(await resolveRefund(context, order, read, resolve));
     },

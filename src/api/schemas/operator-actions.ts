@@ -18,13 +18,14 @@ export const RETRY_FIELDS = {
   liftHold: optional(
     Type.Boolean({
       description:
-        'True to send a call that a resolve holds. First make sure that nobody is refunding it at the provider.',
+        'True to retry a call that a resolve holds, or to take over a colleague’s hold with `paidOutside`. First make sure that nobody is refunding it at the provider.',
     }),
   ),
 };
 
 /** What a resolve's body has besides an operator's. */
 export const RESOLVE_FIELDS = {
+  ...RETRY_FIELDS,
   paidOutside: optional(
     Type.Boolean({
       description:

@@ -67,7 +67,7 @@ export const paidOutsideOption = (): Option =>
 export const liftHoldOption = (): Option =>
   new Option(
     '--lift-hold',
-    'send a call that a resolve holds; first ask the operator of that resolve',
+    'act on a call that a resolve holds; first ask the operator of that resolve',
   );
 
 /** The subcommands of `ops`. */
@@ -121,6 +121,7 @@ Example:
   npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --step refund --who ada --paid-outside --why "bank transfer"`,
   )
     .addOption(paidOutsideOption())
+    .addOption(liftHoldOption())
     .argument('<order>', 'an order id, ORD-…')
     .argument('<refund>', 'a refund id, REF-…')
     .action((orderId: string, refundId: string, options: RefundActionOptions) =>

@@ -53,7 +53,13 @@ function InstructionNotice({ title, step, instruction }: InstructionNoticeProps)
       </p>
       {resolve !== undefined && (
         <p class="quiet">
-          Resolved by <bdi>{actorOf(resolve)}</bdi> on <Time at={resolve.at} />
+          {step.hold ? 'Held' : 'Resolved'} by <bdi>{actorOf(resolve)}</bdi> on{' '}
+          <Time at={resolve.at} />
+          {step.hold && (
+            <>
+              : <bdi>{resolve.why}</bdi>
+            </>
+          )}
         </p>
       )}
     </div>

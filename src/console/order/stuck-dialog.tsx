@@ -23,7 +23,7 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
       why: field('why'),
       who: field('who'),
       ...(paidOutside && { paidOutside }),
-      ...(isRetry && isHeld && { liftHold: true }),
+      ...(isHeld && { liftHold: true }),
       inAdditionTo,
     };
     const path = `${stuck.path}/${action}`;
@@ -93,6 +93,6 @@ function consequenceOf({ isKept, hasFailed, isHeld, stoppedBy }: Stuck, action: 
     return 'This repeats the call under the same idempotency key, so it cannot take effect twice. Fix the cause first.';
   }
   return isHeld
-    ? 'This moves no money, and you cannot reverse it. What is still due then counts as returned, so pay it outside the provider, unless someone already has.'
+    ? 'This moves no money, and you cannot reverse it. What is still due then counts as returned, so pay it outside the provider. First make sure that the operator of the resolve is not refunding it.'
     : BEFORE_RESOLVE;
 }

@@ -45,7 +45,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   const hasChanges = config.payments.capabilities.includes('changes');
   const mirror = createPaymentMirror(pool, limitsOf(config), { namespace, temporalUiUrl }, logger);
   const refundStore = createRefundStore(pool);
-  const calls = createHeldCallStore(pool);
+  const calls = createHeldCallStore(pool, hasChanges);
   const { store } = mirror;
   const holds = createHeldResolves({ pool, store, refundStore, calls, orders, refunds, logger });
   const updates = createPaymentUpdates({

@@ -1,5 +1,5 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { isLive, refundsThatStop } from '../../domain/money-facts.js';
+import { isLive, refundsToJoin } from '../../domain/money-facts.js';
 import type { OtherRefund } from '../../domain/order-money.js';
 import { documentOfRow } from '../documents.js';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
@@ -122,7 +122,7 @@ function separateRefunds(
   refunds: readonly RefundRow[],
 ): readonly OtherRefund[] {
   const joinable = new Set(
-    refunds.flatMap((one) => refundsThatStop(toOwnRefund(one), payment)).map(({ id }) => id),
+    refunds.flatMap((one) => refundsToJoin(toOwnRefund(one), payment)).map(({ id }) => id),
   );
   const statuses = new Map(payment?.view.providerRefunds.map(({ id, status }) => [id, status]));
   // An event cannot be taken back, so a status that only a call suggests waits for the next read.

@@ -34,7 +34,8 @@ export const holdOf = (sagaId: string): string =>
 
 export type HeldCallStore = ReturnType<typeof createHeldCallStore>;
 
-export function createHeldCallStore(pool: pg.Pool) {
+/** @param hasFeed whether a worker makes the reads that are requested. */
+export function createHeldCallStore(pool: pg.Pool, hasFeed: boolean) {
   return {
     /** The caller has taken the attempt's lease, so a hold that it does not see will see the attempt in flight. */
     async stateOf(call: MoneyCall): Promise<CallState> {
@@ -49,7 +50,7 @@ export function createHeldCallStore(pool: pg.Pool) {
 
     /** Stores a hold unless the call has one, and has a worker read the payment. @returns the call's hold. */
     async hold({ orderId, sagaId }: MoneyCall, hold: Omit<Hold, 'at'>): Promise<Hold> {
-      const [row] = (await pool.query<{ hold: Hold }>(HOLD, [orderId, sagaId, hold])).rows;
+      const [row] = (await pool.query<{ hold: Hold }>(HOLD, [orderId, sagaId, hold, hasFeed])).rows;
       if (row === undefined) throw new Error(`The hold of ${sagaId} was not stored.`);
       return row.hold;
     },
@@ -69,7 +70,7 @@ export function createHeldCallStore(pool: pg.Pool) {
 
     /** Removes a hold that has not taken effect. The read that follows gives its money to the order's other holds. */
     async lift({ orderId, sagaId }: MoneyCall): Promise<boolean> {
-      return (await pool.query(LIFT, [orderId, sagaId])).rowCount === 1;
+      return (await pool.query(LIFT, [orderId, sagaId, hasFeed])).rowCount === 1;
     },
 
     async remove({ sagaId }: MoneyCall, { at }: Hold): Promise<void> {
@@ -112,7 +113,7 @@ const NOTE_ATTEMPT = `update persistent_calls set last_attempt_at = clock_timest
 const NOW_AS_JSON = `to_char(clock_timestamp() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"')`;
 
 const HOLD = `
-  with requested as (insert into payment_reads (order_id) values ($1))
+  with requested as (insert into payment_reads (order_id) select $1::text where $4)
   insert into held_resolves as h (order_id, saga_id, hold) values ($1, $2, $3::jsonb || jsonb_build_object('at', ${NOW_AS_JSON}))
   on conflict (saga_id) do update set hold = h.hold returning hold`;
 
@@ -132,5 +133,6 @@ const IS_SAME = `saga_id = $1 and hold ->> 'at' = $2`;
 const REPLACE = `update held_resolves set hold = $3 where ${IS_SAME} and ${IS_WAITING}`;
 
 const LIFT = `
-  with lifted as (delete from held_resolves where saga_id = $2 and ${IS_WAITING} returning 1)
-  insert into payment_reads (order_id) select $1 from lifted`;
+  with lifted as (delete from held_resolves where saga_id = $2 and ${IS_WAITING} returning 1),
+  requested as (insert into payment_reads (order_id) select $1::text from lifted where $3)
+  select from lifted`;

@@ -192,6 +192,34 @@ describe('a stuck call that returns money of an order of 3000', () => {
       await assertRefunded(order, [1_000]);
     });
 
+    it('is taken over by a colleague only if they say so', async () => {
+      const order = await placeWithFault(stack);
+      const refund = await order.stickRefund();
+      await refund.act('resolve', { who: 'ada' });
+      const byBob = { ...OUTSIDE, who: 'bob', why: 'bank' };
+
+      assert.match(String((await refund.act('resolve', byBob, 409))['detail']), /Ask them first/);
+      await refund.act('resolve', { ...byBob, liftHold: true });
+
+      await assertRefunded(order, [1_000]);
+    });
+
+    it('is announced once if the dashboard replaces its call’s failed refund', async () => {
+      const order = await placeWithFault(stack);
+      await stack.payment.faults([
+        { operation: 'refund', fault: 'drop-after', times: 1 },
+        { operation: 'refund', ...REJECTS },
+      ]);
+      const refund = await order.stickRefund();
+      await order.atProvider('refund-result', { status: 'failed' });
+      await refund.act('resolve');
+      await refund.untilDue(1_000);
+
+      await order.atProvider('refunds', { amount: 1_000 });
+
+      await assertRefunded(order, [1_000]);
+    });
+
     it('says nothing to pay while its call is in flight, and ends with that call', async () => {
       const order = await placeWithFault(stack);
       const refund = await order.stickRefund();
@@ -265,11 +293,15 @@ describe('a stuck call that returns money of an order of 3000', () => {
     it('stays stuck and says what to pay, until the provider holds nothing', async () => {
       const order = await placeWithFault(stack, SOLD_OUT);
 
-      assert.match(String((await order.act('resolve'))['warning']), /The call is held/);
+      assert.match(
+        String((await order.act('resolve', { who: 'ada' }))['warning']),
+        /The call is held/,
+      );
 
       assert.match(await order.statusText(), /Pay \$30.00 now, as a refund/);
       await stack.payment.faults([]);
       await order.act('retry', {}, 409);
+      await order.act('resolve', { ...OUTSIDE, who: 'bob', why: 'bank' }, 409);
       assert.match(
         (await order.cli('ops', 'retry', '--all', 'payment', '--why', 'over')).err,
         new RegExp(`${order.orderId}: skipped`),
