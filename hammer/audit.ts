@@ -1,16 +1,15 @@
 /** The end of a run's money: waits for the orders to follow the provider, and has `order-saga audit` judge them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDashboardRefund } from './checks/facts.js';
+import { groupBy, isDashboardRefund, isResolved, paidOutsideOf } from './checks/facts.js';
 import { moneyFlaws, providerMoney } from './checks/money.js';
 import { eventsOwed } from './checks/webhooks.js';
 import type { Clients } from './clients.js';
 import { inParallel, readPayments } from './collect.js';
 import type { AuditRow, AuditRun, Recorder } from './journal.js';
-import { readOrder } from './operator.js';
 import type { Product } from './product.js';
 import type { Receiver } from './receiver.js';
-import { readRefunds } from './refund-operator.js';
+import { readOrder, readRefunds } from './refund-operator.js';
 import { tryUntil } from '../test/support/until.js';
 
 /** The change feed is read every few seconds, and a delivery whose worker died waits for 30 s. */
@@ -30,9 +29,12 @@ export async function untilMirrored(product: Product, receiver: Receiver): Promi
       if (document === undefined || refunds === undefined) return;
       const failed = changes.find((one) => one.orderId === orderId)?.failedRefunds ?? [];
       const isDone =
-        moneyFlaws(document, moneyOf(orderId)).length === 0 &&
+        moneyFlaws(document, moneyOf(orderId), paidOutsideOf(refunds)).length === 0 &&
         failed.every(({ id }) =>
-          refunds.some((one) => one.providerRefundId === id && one.status === 'failed'),
+          // A resolved refund names only one of its parts.
+          refunds.some(
+            (one) => (one.providerRefundId === id || isResolved(one)) && one.status === 'failed',
+          ),
         ) &&
         refunds.every(({ status }) => status !== 'pending') &&
         eventsOwed(document, refunds).every(receiver.has);
@@ -41,6 +43,22 @@ export async function untilMirrored(product: Product, receiver: Receiver): Promi
     return changed.size === 0;
   };
   await tryUntil(isMirrored, TIMEOUT_MS, 2_000);
+}
+
+/** Each one starts a process. */
+const EXPLAINED_PER_ACTION = 2;
+
+/** Explains some orders for each way in which a stop or a hold has ended. */
+export async function runExplain(product: Product, recorder: Recorder): Promise<void> {
+  const actions = recorder.entries.filter((entry) => entry.type === 'action');
+  const ends = actions.filter(({ action }) => /^holds|in addition|sum of two/.test(action));
+  const sample = [...groupBy(ends, ({ action }) => action).values()].flatMap((all) =>
+    all.slice(0, EXPLAINED_PER_ACTION).map(({ orderId }) => orderId),
+  );
+  for (const orderId of new Set(sample)) {
+    const { exitCode, out } = await product.command(['explain', orderId]);
+    recorder.record({ type: 'explain', orderId, exitCode, out });
+  }
 }
 
 /**

@@ -79,7 +79,7 @@ async function demoDisputes({ payment, shop }: Product): Promise<ProviderChanges
     const { dispute } = await untilRead<Pick<OrderDocument, 'dispute'>>(url);
     if (dispute === null) return;
     const standing = { ...dispute, hasTakenMoney: true };
-    changes.push({ orderId, dispute: standing, failedRefunds: [], paidByHand: 0 });
+    changes.push({ orderId, dispute: standing, failedRefunds: [] });
   });
   return changes;
 }

@@ -35,6 +35,11 @@ export interface Invoke {
   /** For all other kinds. */
   readonly orderId?: string;
   readonly step?: string;
+  /** For an operator's action. With `paidOutside`, `amount` is what its hold said was due. */
+  readonly refundId?: string;
+  readonly liftHold?: true;
+  readonly paidOutside?: true;
+  readonly inAdditionTo?: readonly string[];
   /** For `by-hand`: the idempotency key that is sent to the service. */
   readonly downstreamKey?: string;
 }
@@ -68,6 +73,8 @@ interface FaultEdge {
 export interface PaymentLine {
   readonly kind: 'authorize' | 'charge' | 'refund' | 'void';
   readonly key: string;
+  /** Stripe's ID of a refund. */
+  readonly id?: string;
   readonly orderId: string;
   readonly amount: number;
   readonly currency: string | null;
@@ -100,6 +107,47 @@ export interface ReviewEntry {
   readonly passedAt: string;
 }
 
+/** What staff and operators do about stuck money. A run must have one of each. */
+export const ACTIONS = [
+  'Dashboard refunds of a part of an unsent refund',
+  'Dashboard refunds of the sum of two unsent refunds',
+  'Dashboard refunds of more than an unsent refund',
+  'plain retries of a stopped call',
+  'bulk retries of a stopped call',
+  'retries in addition to a Dashboard refund',
+  'plain resolves of a refund',
+  'plain resolves of a compensation',
+  'plain retries of a held call',
+  'bulk retries of a held call',
+  'holds paid at once',
+  'holds paid in parts',
+  'holds paid outside',
+  'holds lifted',
+] as const;
+export type Action = (typeof ACTIONS)[number];
+
+export interface Hold {
+  readonly amountDue?: number;
+  readonly outcomeUnknown?: true;
+  readonly paymentUnread?: true;
+}
+
+/** An operator has read a hold that says what is due. Without `refundId`, it is that of the payment's compensation. */
+export interface DueEntry {
+  readonly type: 'due';
+  readonly orderId: string;
+  readonly refundId?: string;
+  readonly isInDoubt: boolean;
+}
+
+/** The result of `order-saga explain`. */
+export interface ExplainEntry {
+  readonly type: 'explain';
+  readonly orderId: string;
+  readonly exitCode: number;
+  readonly out: string;
+}
+
 export interface Stock {
   readonly sku: string;
   readonly onHand: number;
@@ -129,6 +177,7 @@ export interface OrderDocument {
     readonly state: string;
     readonly compensationState: string;
     readonly waitingSince?: string;
+    readonly hold?: Hold;
   }[];
 }
 
@@ -144,7 +193,18 @@ export interface RefundDocument {
   readonly items: Units;
   readonly needsAttention: boolean;
   readonly temporalUi?: string | null;
-  readonly steps: readonly { readonly name: string; readonly state: string }[];
+  readonly createdAt?: string;
+  readonly stoppedBy?: readonly string[];
+  readonly steps: readonly {
+    readonly name: string;
+    readonly state: string;
+    readonly hold?: Hold;
+    readonly interventions?: readonly {
+      readonly paidOutside?: true;
+      readonly amountLeft?: number;
+      readonly inAdditionTo?: readonly string[];
+    }[];
+  }[];
 }
 
 interface Dispute {
@@ -164,8 +224,6 @@ export interface ProviderChanges {
     readonly amount: number;
     readonly isLate: boolean;
   }[];
-  /** What an operator has refunded in the Dashboard in place of stuck refunds. */
-  readonly paidByHand: number;
 }
 
 /** A row of the audit's CSV file. */
@@ -209,6 +267,8 @@ export interface ReceivedEvent {
   readonly subject: string;
   /** The subject's status in the event. */
   readonly status: string;
+  /** The subject's amount in the event. */
+  readonly amount?: number;
   /** What tells apart the events of a type that can recur: a dispute's status, a stuck step, or `money-kept`. */
   readonly topic?: string | undefined;
   readonly bodyDigest: string;
@@ -224,6 +284,8 @@ export type Entry =
       readonly minutes: number;
       readonly attentionAfterMs: number;
       readonly stepDeadlineMs: number;
+      /** The Unix time of this entry, in ms. */
+      readonly nowMs?: number;
     }
   | { readonly type: 'phase'; readonly name: string }
   | Invoke
@@ -231,6 +293,9 @@ export type Entry =
   | NoResponseEntry
   | FaultEdge
   | ReviewEntry
+  | DueEntry
+  | ExplainEntry
+  | { readonly type: 'action'; readonly action: Action; readonly orderId: string }
   /** A fault has cancelled, terminated or reset the order's workflow. */
   | { readonly type: 'interference'; readonly orderId: string }
   /** One of the shop's services is down for this order. */

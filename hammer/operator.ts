@@ -4,10 +4,11 @@ import type { Clients } from './clients.js';
 import { AS_WORKER } from '../test/support/downstream.js';
 import { ask } from '../test/support/send.js';
 import type { Sending } from '../test/support/send.js';
-import type { OrderDocument } from './journal.js';
+import type { Hold, OrderDocument, Recorder } from './journal.js';
 import type { Product } from './product.js';
 import { createRandom } from '../test/support/random.js';
 import { helpStuckRefunds } from './refund-operator.js';
+import { createRunbook } from './runbook.js';
 
 /** Limits the operator's reads. Few orders need an operator, and the product has other work. */
 const READS_PER_SECOND = 30;
@@ -21,9 +22,15 @@ export interface Operator {
   readonly watch: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Simulates an operator who retries a stuck compensation, or does it by hand and resolves it. They also see to `money-kept`. */
-export function createOperator(product: Product, clients: Clients, seed: string): Operator {
+/** Simulates an operator who retries a stuck compensation, resolves it, or does it by hand first. They also see to `money-kept`. */
+export function createOperator(
+  product: Product,
+  clients: Clients,
+  recorder: Recorder,
+  seed: string,
+): Operator {
   const random = createRandom(seed, 'operator');
+  const runbook = createRunbook(product, clients, recorder, random);
   const authorization = `Bearer ${product.tokenOf('operator')}`;
   const ended = new Set<string>();
   const keeping = new Set<string>();
@@ -39,36 +46,30 @@ export function createOperator(product: Product, clients: Clients, seed: string)
     const document = JSON.parse(sent.wire.body) as OrderDocument;
     if (document.status === 'confirmed' || document.status === 'cancelled') ended.add(orderId);
     if (document.status !== 'needs_attention') return;
-    for (const { name, compensationState } of document.steps) {
-      if (compensationState === 'stuck') await help(document, name);
+    for (const { name, compensationState, hold } of document.steps) {
+      if (compensationState === 'stuck') await help(document, name, hold);
     }
   }
 
-  function tell(
-    request: 'retry-undo' | 'resolve-undo',
-    orderId: string,
-    step: string,
-    why: string,
-    more: { readonly paidOutside?: true } = {},
-  ): Promise<unknown> {
-    const url = `${product.apis[0]}/orders/${orderId}/undo/${request.split('-')[0] ?? ''}`;
-    return clients.sendRecorded({ request, tenant: 'operator', orderId, step }, url, {
-      method: 'POST',
-      headers: { authorization },
-      body: JSON.stringify({ step, who: 'hammer', why, ...more }),
-    });
-  }
-
-  async function help(document: OrderDocument, step: string): Promise<void> {
-    const { orderId } = document;
+  async function help(document: OrderDocument, step: string, hold?: Hold): Promise<void> {
+    const { orderId, steps } = document;
+    const call = { orderId, step };
+    // A resolve would leave an authorization open, and would not block a charge that arrives late.
+    const isCharged =
+      steps.some(({ name, state }) => name === 'payment' && state === 'done') &&
+      !steps.some(({ name }) => name === 'capture');
+    if (hold) await runbook.seeToHold(call, hold);
     // The only disputes of open orders are those from a review, which stay open.
-    if (step === 'payment' && document.dispute !== null)
-      await tell('resolve-undo', orderId, step, 'the bank has returned the money');
-    else if (step.startsWith('custom#') || random.chance(0.65))
-      await tell('retry-undo', orderId, step, 'the service is fixed');
-    // Resolve only after a certain success. Otherwise a cancelled order could keep its money.
+    else if (step === 'payment' && document.dispute !== null)
+      await runbook.tell('resolve', call, 'the bank has returned the money');
+    else if (step === 'payment' && isCharged && random.chance(0.6)) {
+      product.stripe?.spare(orderId);
+      await runbook.resolve(call);
+    } else if (step.startsWith('custom#') || random.chance(0.65))
+      await runbook.tell('retry', call, 'the service is fixed');
+    // Resolve only after a certain success. Otherwise a cancelled order could keep its stock.
     else if (await settleByHand(document, step))
-      await tell('resolve-undo', orderId, step, 'settled by hand');
+      await runbook.tell('resolve', call, 'settled by hand');
   }
 
   /** Refunds a third of the orders that keep money, resolves a third, and leaves the rest for the checker. */
@@ -87,7 +88,7 @@ export function createOperator(product: Product, clients: Clients, seed: string)
         );
       } else if (choice === 2) {
         product.stripe?.spare(orderId);
-        await tell('resolve-undo', orderId, 'payment', 'paid by bank transfer', {
+        await runbook.tell('resolve', { orderId, step: 'payment' }, 'paid by bank transfer', {
           paidOutside: true,
         });
       } else {
@@ -136,22 +137,9 @@ export function createOperator(product: Product, clients: Clients, seed: string)
           await sleep(1_000 / READS_PER_SECOND);
         }
         if (product.stripe && !isHealed) await helpKeptMoney();
-        await helpStuckRefunds(product, clients.sendRecorded, random);
+        await helpStuckRefunds(product, clients.sendRecorded, runbook, random);
         await sleep(500, undefined, { signal }).catch(() => undefined);
       }
     },
   };
-}
-
-/** Reads an order as an operator. Undefined if no API returns it. */
-export async function readOrder(
-  product: Product,
-  orderId: string,
-): Promise<OrderDocument | undefined> {
-  const headers = { authorization: `Bearer ${product.tokenOf('operator')}` };
-  for (const api of product.apis) {
-    const document = await ask<OrderDocument>(`${api}/orders/${orderId}`, { headers });
-    if (document !== undefined) return document;
-  }
-  return undefined;
 }

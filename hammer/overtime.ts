@@ -2,9 +2,11 @@
 import { faultCase } from './checks/coverage.js';
 import type { CoverageWatch } from './coverage-watch.js';
 import type { Nemesis } from './faults/nemesis.js';
+import { ACTIONS } from './journal.js';
 
 /** By case, the fault that brings it about. The other cases only need more orders. */
 export const CAUSES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(ACTIONS.map((action) => [action, 'dashboard:unsent-refunds'])),
   'a 503 while Postgres was down': 'cut:api2-postgres',
   'a 503 while Temporal was down': 'cut:api2-temporal',
   'an order that needs an operator': 'undo-outage:release',

@@ -21,7 +21,7 @@ const TIMEOUT_MS = 120_000;
 
 interface EventBody {
   readonly type: string;
-  readonly data: Pick<RefundDocument, 'orderId' | 'status' | 'steps'> &
+  readonly data: Pick<RefundDocument, 'orderId' | 'status' | 'amount' | 'steps'> &
     Partial<Pick<OrderDocument, 'attention' | 'dispute'>> & { readonly refundId?: string };
 }
 
@@ -52,7 +52,7 @@ export async function openReceiver(
     const tenant = url.slice(1);
     const eventId = String(headers['webhook-id']);
     const { type: eventType, data } = JSON.parse(body) as EventBody;
-    const { orderId, refundId: subject = orderId, status } = data;
+    const { orderId, refundId: subject = orderId, status, amount } = data;
     const topic = topicOf(eventType, data);
     const failed = failures.get(eventId) ?? 0;
     const isAccepted = failed >= MAX_FAILURES || !random.chance(failureRate);
@@ -64,6 +64,7 @@ export async function openReceiver(
       orderId,
       subject,
       status,
+      amount,
       isAccepted,
       topic,
       bodyDigest: createHash('sha256').update(body).digest('hex').slice(0, 16),

@@ -5,9 +5,8 @@ import type { ClientOrder, Clients } from './clients.js';
 import { inParallel } from './collect.js';
 import { ask } from '../test/support/send.js';
 import type { Recorder } from './journal.js';
-import { readOrder } from './operator.js';
 import type { Product } from './product.js';
-import { readRefunds } from './refund-operator.js';
+import { readOrder, readRefunds } from './refund-operator.js';
 import { tryUntil } from '../test/support/until.js';
 
 /** How long orders get to end without their clients. Backoffs and timeouts are only seconds. */

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { OUTSIDE, problemOf, refundIdOf } from './checks/facts.js';
 import { AS_WORKER } from '../test/support/downstream.js';
 import { send } from '../test/support/send.js';
@@ -99,14 +100,16 @@ export function createRefundClients(
     }
   }
 
-  async function refundOutside(orderId: string, amount: number): Promise<void> {
+  /** Refunds in the provider's dashboard. @returns whether it has certainly happened. */
+  async function refundOutside(orderId: string, amount: number): Promise<boolean> {
     if (product.stripe)
-      return void product.stripe.refundInDashboard(orderId, `${OUTSIDE}${orderId}`, amount);
-    await send(`${product.payment}/demo/orders/${orderId}/refunds`, {
+      return product.stripe.refundInDashboard(orderId, `${OUTSIDE}${randomUUID()}`, amount);
+    const sent = await send(`${product.payment}/demo/orders/${orderId}/refunds`, {
       method: 'POST',
       headers: AS_WORKER,
       body: JSON.stringify({ amount, notify: random.chance(0.5) }),
     });
+    return sent.kind === 'ok' && sent.wire.status === 200;
   }
 
   return {

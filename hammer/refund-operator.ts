@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { AS_WORKER } from '../test/support/downstream.js';
 import { ask } from '../test/support/send.js';
-import type { InventoryLine, RefundDocument } from './journal.js';
+import type { InventoryLine, OrderDocument, RefundDocument } from './journal.js';
 import type { Product } from './product.js';
 import type { Random } from '../test/support/random.js';
+import type { Runbook } from './runbook.js';
 import type { SendRecorded } from './sender.js';
 
 /** A list of refunds as an operator reads it. Undefined if no API responds. */
@@ -19,34 +20,44 @@ export async function readRefunds(
   return undefined;
 }
 
-/** Retries each stuck refund, or does its step by hand and resolves it. */
+/** Retries each stuck refund, resolves it, or does its step by hand first. */
 export async function helpStuckRefunds(
   product: Product,
   sendRecorded: SendRecorded,
+  runbook: Runbook,
   random: Random,
 ): Promise<void> {
+  const { stripe } = product;
   for (const refund of (await readRefunds(product, '/refunds/needing-attention')) ?? []) {
-    const { orderId, refundId, steps } = refund;
-    const step = steps.find(({ state }) => state === 'stuck')?.name;
+    const { orderId, refundId, steps, stoppedBy } = refund;
+    const { name: step, hold } = steps.find(({ state }) => state === 'stuck') ?? {};
     if (step === undefined) continue;
-    const mustResolve = product.stripe?.hasStoredError(`${refundId}:${step}`) === true;
-    const isByHand = mustResolve || random.chance(0.4);
-    const isSettled = isByHand && (await settleByHand(product, sendRecorded, refund, step));
-    const action = isSettled ? 'resolve' : 'retry';
-    await sendRecorded(
-      { request: `${action}-refund`, tenant: 'operator', orderId, step },
-      `${random.pick(product.apis)}/orders/${orderId}/refunds/${refundId}/${action}`,
-      {
-        method: 'POST',
-        headers: { authorization: `Bearer ${product.tokenOf('operator')}` },
-        body: JSON.stringify({
-          step,
-          who: 'hammer',
-          why: isSettled ? 'done by hand' : 'the service is fixed',
-        }),
-      },
-    );
+    const call = { orderId, refundId, step };
+    // Stripe replays its 500 under this key, so only the Dashboard can return the money.
+    const isKeySpent = stripe?.hasStoredError(`${refundId}:${step}`) === true;
+    const wantsResolve = step === 'refund' && (stoppedBy ?? (isKeySpent || random.chance(0.2)));
+    if (hold) await runbook.seeToHold(call, hold);
+    else if (wantsResolve && (await mayResolve(product, refund)))
+      await (stoppedBy ? runbook.seeToStop(call, stoppedBy) : runbook.resolve(call));
+    else {
+      if (isKeySpent) stripe.expireError(`${refundId}:${step}`);
+      if (stoppedBy) await runbook.sendInAddition(call, stoppedBy);
+      else if (random.chance(0.3) && (await settleByHand(product, sendRecorded, refund, step)))
+        await runbook.tell('resolve', call, 'done by hand');
+      else await runbook.tell('retry', call, 'the service is fixed');
+    }
   }
+}
+
+/**
+ * The checker counts only refunds as a resolve's money, so a disputed order gets none. A refund that no longer fits
+ * is sent, so that the provider rejects it.
+ */
+async function mayResolve(product: Product, { orderId, steps }: RefundDocument): Promise<boolean> {
+  if (steps[0]?.interventions?.some(({ inAdditionTo }) => inAdditionTo)) return false;
+  const order = await readOrder(product, orderId);
+  const hasRoom = order?.status === 'confirmed' && order.amountRefunded < order.amount;
+  return hasRoom && (product.stripe?.spareDisputes(orderId) ?? order.dispute === null);
 }
 
 /**
@@ -62,7 +73,6 @@ async function settleByHand(
 ): Promise<boolean> {
   const key = `${refundId}:${step}`;
   product.stripe?.spare(orderId);
-  const isKeySpent = product.stripe?.hasStoredError(key) === true;
   const reservationKey = `${orderId}:inv`;
   const path = `/ledger?orderId=${orderId}`;
   const ledger = await ask<InventoryLine[]>(`${product.inventory}${path}`, { headers: AS_WORKER });
@@ -84,12 +94,18 @@ async function settleByHand(
     : isRelease
       ? post(`${product.inventory}/releases`, { orderId, reservationKey })
       : post(`${product.inventory}/reservations/${reservationKey}/returns`, { orderId, items }));
-  if (sent.kind !== 'ok') return false;
-  // Stripe replays its 500 under this key, so only the Dashboard can return the money.
-  if (isKeySpent && sent.wire.status === 503) {
-    const isPaid = product.stripe.refundInDashboard(orderId, key, amount);
-    if (!isPaid) product.stripe.expireError(key);
-    return isPaid;
+  return sent.kind === 'ok' && (sent.wire.status === 200 || sent.wire.status === 201);
+}
+
+/** Reads an order as an operator. Undefined if no API returns it. */
+export async function readOrder(
+  product: Product,
+  orderId: string,
+): Promise<OrderDocument | undefined> {
+  const headers = { authorization: `Bearer ${product.tokenOf('operator')}` };
+  for (const api of product.apis) {
+    const document = await ask<OrderDocument>(`${api}/orders/${orderId}`, { headers });
+    if (document !== undefined) return document;
   }
-  return sent.wire.status === 200 || sent.wire.status === 201;
+  return undefined;
 }

@@ -8,9 +8,9 @@ import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { runAudit, untilMirrored } from './audit.js';
+import { runAudit, runExplain, untilMirrored } from './audit.js';
 import { check } from './checks/check.js';
-import { countChanges, missingInRun } from './checks/coverage.js';
+import { countActions, countChanges, missingInRun } from './checks/coverage.js';
 import type { Violation } from './checks/violation.js';
 import { stopWithWrappers } from '../test/support/cleanup.js';
 import { createClients } from './clients.js';
@@ -200,7 +200,14 @@ async function run(
 ): Promise<Result> {
   const attentionAfterMs = Number(SETTINGS.ATTENTION_AFTER_SECONDS) * 1_000;
   const stepDeadlineMs = Number(SETTINGS.STEP_DEADLINE_MS);
-  recorder.record({ type: 'plan', seed, minutes, attentionAfterMs, stepDeadlineMs });
+  recorder.record({
+    type: 'plan',
+    seed,
+    minutes,
+    attentionAfterMs,
+    stepDeadlineMs,
+    nowMs: Date.now(),
+  });
   // Plan spare orders, because the faults can overrun and must not hit an idle product.
   const plannedMinutes = minutes + SPARE_MINUTES + overtimeMinutes;
   const count = Math.ceil(plannedMinutes * 60 * ordersPerSecond + leastOrders);
@@ -218,7 +225,7 @@ async function run(
     new RegExp(values.faults),
     say,
   );
-  const operator = createOperator(product, clients, seed);
+  const operator = createOperator(product, clients, recorder, seed);
   const coverage = createCoverageWatch(context, recorder.entries, operator);
   const expectedRate = holdsBack ? HELD_BACK_RATE : ordersPerSecond;
   await stockUp(product, Math.max(leastOrders, minutes * 60 * expectedRate));
@@ -292,7 +299,8 @@ async function run(
   await payment.calls();
   await inventory.calls();
   await collectFinalState(product, clients, recorder);
-  phase('audit', 'order-saga audit must agree with the checker');
+  phase('audit', 'order-saga explain and audit must agree with the checker');
+  await runExplain(product, recorder);
   await runAudit(product, clients, recorder, new Date(performance.timeOrigin));
   phase('histories', 'every workflow run is replayed');
   const bundle = join(values.product, 'dist/workflow-bundle.js');
@@ -300,7 +308,10 @@ async function run(
   for (const failure of await replayFailures(temporal, bundle, replayed)) {
     recorder.record({ type: 'unreplayable', ...failure });
   }
-  const changes = product.stripe ? countChanges(recorder.entries) : {};
+  const changes = {
+    ...countActions(recorder.entries),
+    ...(product.stripe && countChanges(recorder.entries)),
+  };
   for (const [what, count] of Object.entries(changes)) say(`  ${count} ${what}`);
   const calls = [...payment.seen(), ...inventory.seen()];
   return {

@@ -1,5 +1,5 @@
 /** Turns the fake Stripe's own records into what the checker judges. Amounts are in yen, which Stripe does not scale. */
-import { groupBy, isOfRefund, sum } from './checks/facts.js';
+import { groupBy, isOfRefund } from './checks/facts.js';
 import type { OpenPayment, PaymentLine, ProviderChanges } from './journal.js';
 
 type Metadata = Readonly<Record<string, string>>;
@@ -62,6 +62,7 @@ export function ledgerOf({ intents, refunds }: StripeRecords): PaymentLine[] {
         ...succeeded.map((refund) => ({
           ...lineOf(refund),
           kind: 'refund' as const,
+          id: refund.id,
           orderId,
           key: keyOf(refund, orderId),
         })),
@@ -96,10 +97,7 @@ export function changesOf({
         amount: one.amount,
         isLate: failedLate.has(one.id),
       }));
-    const byHand = own.filter(({ metadata }) => isOfRefund({ key: metadata['note'] ?? '' }));
-    const paidByHand = sum(byHand.map(({ amount }) => amount));
-    const isChanged = dispute !== null || failedRefunds.length > 0 || paidByHand > 0;
-    return isChanged ? { orderId, dispute, failedRefunds, paidByHand } : [];
+    return dispute !== null || failedRefunds.length > 0 ? { orderId, dispute, failedRefunds } : [];
   });
 }
 

@@ -152,6 +152,7 @@ export async function startStripe(seed: string) {
       timers.splice(0).forEach(clearInterval);
     },
     spare: aftermath.spare,
+    spareDisputes: aftermath.spareDisputes,
     hasStoredError,
 
     /** For a pause of the payment service, which delays the SDK's repeat. No real pause outlasts a key. @returns its end. */
@@ -178,7 +179,7 @@ export async function startStripe(seed: string) {
       return foreign;
     },
 
-    /** Refunds as a Dashboard user would, unless a refund with that key or note exists. @returns whether it is done. */
+    /** Refunds as a Dashboard user would, unless a refund with that note exists. @returns whether it is done. */
     refundInDashboard(orderId: string, key: string, amount: number): boolean {
       const intent = fake.intentsOf(orderId).find(({ status }) => status === 'succeeded');
       if (intent === undefined) return false;

@@ -1,6 +1,7 @@
 import type { Journal } from '../journal.js';
 import { DECISION_RULES } from './decisions.js';
 import { factsOf } from './facts.js';
+import { HELD_CALL_RULES } from './held-calls.js';
 import { LEDGER_RULES } from './ledgers.js';
 import { MONEY_RULES } from './money.js';
 import { ORDER_RULES } from './orders.js';
@@ -15,6 +16,7 @@ const RULES = [
   ...REFUND_RULES,
   ...WEBHOOK_RULES,
   ...MONEY_RULES,
+  ...HELD_CALL_RULES,
   ...SHOP_STEP_RULES,
   ...DECISION_RULES,
 ];

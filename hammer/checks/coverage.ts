@@ -2,6 +2,7 @@ import type { ClientOrder } from '../clients.js';
 import type { SeenCall } from '../../test/support/downstream.js';
 import { LANES } from '../faults/faults.js';
 import { WORKFLOW_TYPES } from '../faults/workflows.js';
+import { ACTIONS } from '../journal.js';
 import type { Entry, Journal, OrderDocument } from '../journal.js';
 import type { Stripe } from '../stripe.js';
 import { ENDS, factsOf, isOfRefund, isDashboardRefund, MONEY_KEPT } from './facts.js';
@@ -31,7 +32,7 @@ interface Observed {
  */
 export function missingInRun(observed: Observed): readonly string[] {
   const { journal, orders, calls, workflowTypes, stripe } = observed;
-  const changes = stripe ? countChanges(journal) : {};
+  const changes = { ...countActions(journal), ...(stripe && countChanges(journal)) };
   return [
     ...missingCoverage(journal, orders, calls),
     ...missingStepCoverage(journal),
@@ -103,6 +104,14 @@ export function missingCoverage(
     confirmed.length >= plain.length * LEAST_CONFIRMED,
   );
   return missing;
+}
+
+/** Counts what staff and operators did about stuck money. A run must have one of each. */
+export function countActions(journal: Journal): Readonly<Record<string, number>> {
+  const done = journal.flatMap((entry) => (entry.type === 'action' ? entry.action : []));
+  return Object.fromEntries(
+    ACTIONS.map((action) => [action, done.filter((one) => one === action).length]),
+  );
 }
 
 /** Counts what happened to the orders' money at Stripe. A run must have one of each. */

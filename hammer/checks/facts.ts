@@ -1,6 +1,8 @@
 import type { StepLine } from '../../test/support/shop-services.js';
 import type {
   AuditRun,
+  DueEntry,
+  ExplainEntry,
   ResponseEntry,
   InventoryLine,
   Invoke,
@@ -63,9 +65,9 @@ interface OrderFacts {
   readonly reportedRefunds: readonly RefundDocument[];
   /** Whether the provider's records have a failed refund of its compensation. */
   readonly hasFailedCompensation: boolean;
-  /** What staff have refunded during its review, if it is cancelled. Its compensation returns only the rest. */
-  readonly refundedInReview: number;
-  /** Its charges less that and their compensations, in minor units. */
+  /** What staff have refunded for a review or a hold, if it is cancelled. Its compensation returns only the rest. */
+  readonly refundedByStaff: number;
+  /** Its charges less that, their compensations and what was paid outside for a hold, in minor units. */
   readonly net: number;
   /** The amount that its client requested. Undefined if no response identifies the request. */
   readonly amount: number | undefined;
@@ -95,10 +97,20 @@ export interface Facts {
   /** The orders that have an entry `interference`, or `shop-outage`. */
   readonly interfered: ReadonlySet<string>;
   readonly shopOutages: ReadonlySet<string>;
-  readonly faults: readonly { readonly startMs: number; readonly endMs: number }[];
+  readonly faults: readonly {
+    readonly name: string;
+    readonly startMs: number;
+    readonly endMs: number;
+  }[];
   /** The steps that an operator acted on, as `orderId step`. */
   readonly helped: ReadonlySet<string>;
   readonly byHandKeys: ReadonlySet<string>;
+  /** Those of them whose call the service may have taken. */
+  readonly sentByHand: ReadonlySet<string>;
+  readonly dues: readonly Timed<DueEntry>[];
+  readonly explained: readonly ExplainEntry[];
+  /** The Unix time from which `atMs` counts. */
+  readonly epochMs: number;
 }
 
 export function factsOf(journal: Journal): Facts {
@@ -131,12 +143,13 @@ export function factsOf(journal: Journal): Facts {
   );
   const ordersWith = (type: 'interference' | 'shop-outage'): ReadonlySet<string> =>
     new Set(journal.flatMap((entry) => (entry.type === type ? entry.orderId : [])));
+  const dues = journal.filter((entry) => entry.type === 'due');
   return {
     requests,
     keys,
     payment,
     inventory,
-    orders: orderFacts(journal, payment, inventory, amounts, { changes, reviews }),
+    orders: orderFacts(journal, payment, inventory, amounts, { changes, reviews, dues }),
     changes,
     stepLines: journal.find((entry) => entry.type === 'step-ledger')?.lines,
     audits: journal.filter((entry) => entry.type === 'audit'),
@@ -155,6 +168,12 @@ export function factsOf(journal: Journal): Facts {
     faults: faultPeriods(journal),
     helped: new Set(helpers.map(({ orderId = '', step = '' }) => `${orderId} ${step}`)),
     byHandKeys: new Set(byHand.flatMap(({ downstreamKey }) => downstreamKey ?? [])),
+    sentByHand: new Set(
+      byHand.flatMap((one) => (one.response?.status === 400 ? [] : (one.downstreamKey ?? []))),
+    ),
+    dues,
+    explained: journal.filter((entry) => entry.type === 'explain'),
+    epochMs: (plan?.nowMs ?? 0) - (plan?.atMs ?? 0),
   };
 }
 
@@ -163,7 +182,9 @@ function faultPeriods(journal: Journal): Facts['faults'] {
   const edges = journal.filter((entry) => entry.type === 'fault');
   return edges.flatMap(({ edge, name, atMs: startMs }, index) => {
     const next = edges.slice(index + 1).find((one) => one.name === name);
-    return edge === 'start' ? { startMs, endMs: next?.edge === 'end' ? next.atMs : startMs } : [];
+    return edge === 'start'
+      ? { name, startMs, endMs: next?.edge === 'end' ? next.atMs : startMs }
+      : [];
   });
 }
 
@@ -192,13 +213,14 @@ function orderFacts(
   payment: readonly PaymentLine[],
   inventory: readonly InventoryLine[],
   amounts: ReadonlyMap<string, number | undefined>,
-  { changes, reviews }: Pick<Facts, 'changes' | 'reviews'>,
+  { changes, reviews, dues }: Pick<Facts, 'changes' | 'reviews' | 'dues'>,
 ): ReadonlyMap<string, OrderFacts> {
   const isOfOrder = (line: { readonly key: string }): boolean =>
     !isOfRefund(line) && !isDashboardRefund(line);
   const money = groupBy(payment.filter(isOfOrder), ({ orderId }) => orderId);
   const goods = groupBy(inventory.filter(isOfOrder), ({ orderId }) => orderId);
   const byStaff = groupBy(payment.filter(isDashboardRefund), ({ orderId }) => orderId);
+  const held = new Set(dues.flatMap(({ orderId, refundId }) => (refundId ? [] : orderId)));
   const documents = journal.flatMap((entry) => (entry.type === 'order' ? [entry] : []));
   return new Map(
     documents.map(
@@ -209,9 +231,13 @@ function orderFacts(
         const of = (kind: InventoryLine['kind']): InventoryLine[] =>
           (goods.get(orderId) ?? []).filter((line) => line.kind === kind);
         const hadRefund = reviews.get(orderId)?.event.endsWith('refund') === true;
-        const refundedInReview =
-          hadRefund && document?.status === 'cancelled' ? totalOf(byStaff.get(orderId) ?? []) : 0;
-        const net = totalOf(charges) - totalOf(refunds) - refundedInReview;
+        const wasHeld = held.has(orderId);
+        const refundedByStaff =
+          (hadRefund || wasHeld) && document?.status === 'cancelled'
+            ? totalOf(byStaff.get(orderId) ?? [])
+            : 0;
+        const paidOutside = wasHeld ? (document?.amountSettled ?? 0) : 0;
+        const net = totalOf(charges) - totalOf(refunds) - refundedByStaff - paidOutside;
         return [
           orderId,
           {
@@ -227,7 +253,7 @@ function orderFacts(
             listedRefunds: listed.filter(({ steps }) => steps.length > 0),
             reportedRefunds: listed.filter(({ steps }) => steps.length === 0),
             hasFailedCompensation: changes.get(orderId)?.failedRefunds.some(isOfOrder) === true,
-            refundedInReview,
+            refundedByStaff,
             net,
             amount: amounts.get(orderId),
           },
@@ -237,14 +263,25 @@ function orderFacts(
   );
 }
 
-/** Whether the provider's records say that this refund has failed after it had succeeded. */
-export const hasFailedLate = (
-  changes: Facts['changes'],
-  { orderId, providerRefundId }: RefundDocument,
-): boolean =>
+export const isResolved = ({ steps }: RefundDocument): boolean =>
+  steps.some(({ name, state }) => name === 'refund' && state === 'resolved');
+
+/** What operators have paid outside the provider for these refunds. They pay what their resolve says is left. */
+export const paidOutsideOf = (refunds: readonly RefundDocument[]): number =>
+  sum(
+    refunds.filter(isResolved).flatMap(({ amount, steps }) => {
+      const resolve = steps[0]?.interventions?.find(({ paidOutside }) => paidOutside);
+      return resolve ? (resolve.amountLeft ?? amount) : [];
+    }),
+  );
+
+/** Whether the provider's records say that this refund has failed after it had succeeded. A resolve also counts pending money. */
+export const hasFailedLate = (changes: Facts['changes'], refund: RefundDocument): boolean =>
   changes
-    .get(orderId)
-    ?.failedRefunds.some(({ id, isLate }) => isLate && id === providerRefundId) === true;
+    .get(refund.orderId)
+    ?.failedRefunds.some(
+      ({ id, isLate }) => (isLate || isResolved(refund)) && id === refund.providerRefundId,
+    ) === true;
 
 /** The outcome that a response reports, or undefined if it is not final. */
 export function endOf({ status, body }: ResponseEntry): string | undefined {

@@ -39,11 +39,11 @@ export const LEDGER_RULES: readonly Rule[] = [
   },
 
   function* refundsMatchCharges({ orders }) {
-    for (const { orderId, charges, refunds, refundedInReview } of orders.values()) {
+    for (const { orderId, charges, refunds, refundedByStaff } of orders.values()) {
       for (const { amount, currency } of refunds) {
         const [charge] = charges;
         if (charge === undefined) yield broken('I4', `refund of ${amount} without charge`, orderId);
-        else if (charge.amount !== amount + refundedInReview || charge.currency !== currency) {
+        else if (charge.amount !== amount + refundedByStaff || charge.currency !== currency) {
           yield broken('I4', `refund of ${amount} for a charge of ${charge.amount}`, orderId);
         }
       }

@@ -1,5 +1,12 @@
 import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.js';
-import { byHandKeyOf, groupBy, isDashboardRefund, sum } from './facts.js';
+import {
+  byHandKeyOf,
+  groupBy,
+  isDashboardRefund,
+  isResolved,
+  paidOutsideOf,
+  sum,
+} from './facts.js';
 import type { Facts } from './facts.js';
 import { broken } from './violation.js';
 import type { Rule } from './violation.js';
@@ -17,9 +24,10 @@ export interface ProviderMoney {
 export const MONEY_RULES: readonly Rule[] = [
   function* ordersTellTheTruth(facts) {
     const moneyOf = providerMoney(facts.payment, [...facts.changes.values()]);
-    for (const { orderId, document } of facts.orders.values()) {
+    for (const { orderId, document, listedRefunds } of facts.orders.values()) {
       if (document === undefined) continue;
-      for (const flaw of moneyFlaws(document, moneyOf(orderId))) yield broken('I20', flaw, orderId);
+      for (const flaw of moneyFlaws(document, moneyOf(orderId), paidOutsideOf(listedRefunds)))
+        yield broken('I20', flaw, orderId);
       if (document.amountSettled !== undefined && !mayBeSettled(facts, orderId))
         yield broken('I20', `shows ${document.amountSettled} as settled by no operator`, orderId);
     }
@@ -27,7 +35,9 @@ export const MONEY_RULES: readonly Rule[] = [
 
   function* outsideRefundsAreListed({ orders, payment, changes }) {
     const paid = groupBy(payment.filter(isDashboardRefund), ({ orderId }) => orderId);
-    for (const { orderId, reportedRefunds } of orders.values()) {
+    for (const { orderId, listedRefunds, reportedRefunds } of orders.values()) {
+      // A resolve takes parts of them. The list must then still add up to `amountRefunded`, by I18.
+      if (listedRefunds.some(isResolved)) continue;
       const [wanted, found] = [
         [
           ...(paid.get(orderId) ?? []).map(({ amount }) => `${amount} succeeded`),
@@ -48,15 +58,26 @@ export const MONEY_RULES: readonly Rule[] = [
     }
   },
 
+  function* explainAgrees({ explained, payment, changes, sentByHand }) {
+    const moneyOf = providerMoney(payment, [...changes.values()]);
+    for (const { orderId, exitCode, out } of explained) {
+      const isByHand = [...sentByHand].some((key) => key.startsWith(byHandKeyOf(orderId, '')));
+      if (exitCode !== 0 && !isByHand && excessOf(moneyOf(orderId)).length === 0)
+        yield broken('I21', `explain exits with ${exitCode}: ${out.slice(-300)}`, orderId);
+    }
+  },
+
   function* auditAgrees({ orders, audits, byHandKeys }) {
     for (const { exitCode, rows, totals, lines, changes, foreignPayments } of audits) {
       const moneyOf = providerMoney(lines, changes);
       const rowsOf = groupBy(rows, ({ orderId }) => orderId);
       let differing = 0;
-      for (const { orderId, document } of orders.values()) {
+      for (const { orderId, document, listedRefunds } of orders.values()) {
         const [row, ...more] = rowsOf.get(orderId) ?? [];
         const money = moneyOf(orderId);
-        const flaws = document ? [...moneyFlaws(document, money), ...excessOf(money)] : [];
+        const flaws = document
+          ? [...moneyFlaws(document, money, paidOutsideOf(listedRefunds)), ...excessOf(money)]
+          : [];
         if (row === undefined || more.length > 0) {
           yield broken(
             'I21',
@@ -121,8 +142,16 @@ export function providerMoney(
   };
 }
 
-/** An order that has ended shows the provider's amounts. If it still holds a customer's money, it needs an operator. */
-export function moneyFlaws(document: OrderDocument, money: ProviderMoney): string[] {
+/**
+ * An order that has ended shows the provider's amounts. If it still holds a customer's money, it needs an operator.
+ *
+ * @param paidOutside what operators have paid for its refunds.
+ */
+export function moneyFlaws(
+  document: OrderDocument,
+  money: ProviderMoney,
+  paidOutside: number,
+): string[] {
   const {
     status,
     amountRefunded,
@@ -136,7 +165,7 @@ export function moneyFlaws(document: OrderDocument, money: ProviderMoney): strin
   const nameOf = (one: typeof dispute): string =>
     one ? `${one.id} ${one.status} ${one.amount}` : 'none';
   const comparisons = {
-    amountRefunded: [amountRefunded, money.refunded],
+    amountRefunded: [amountRefunded, money.refunded + paidOutside],
     amountKept: [amountKept, kept],
     attention: [`[${attention.join()}]`, kept > 0 ? '[money-kept]' : '[]'],
     dispute: [nameOf(dispute), nameOf(money.dispute)],

@@ -3,7 +3,9 @@ import {
   bytesOf,
   groupBy,
   hasFailedLate,
+  isDashboardRefund,
   isOfRefund,
+  isResolved,
   problemOf,
   refundIdOf,
   sum,
@@ -35,15 +37,13 @@ export const REFUND_RULES: readonly Rule[] = [
   },
 
   // The provider's own cap would otherwise hide a refund that the API should have rejected.
-  function* refundsFailOnlyForAReason({ orders, requests, helped, changes }) {
+  function* refundsFailOnlyForAReason({ orders, requests, payment, changes }) {
     const mayFail = new Set(requests.flatMap((one) => (one.mayFail === true ? [one.orderId] : [])));
-    for (const { orderId, listedRefunds, reportedRefunds } of orders.values()) {
+    const byStaff = dashboardRefundsOf(payment, changes);
+    for (const { orderId, listedRefunds } of orders.values()) {
       const { dispute, failedRefunds = [] } = changes.get(orderId) ?? {};
       // The order may not have known of these yet when it admitted the refund.
-      if (dispute || reportedRefunds.some(({ origin }) => origin === 'provider')) continue;
-      // The provider counts an operator's Dashboard refund in addition to the refund that it
-      // replaces.
-      if (mayFail.has(orderId) || helped.has(`${orderId} refund`)) continue;
+      if (dispute || byStaff(orderId) > 0 || mayFail.has(orderId)) continue;
       for (const { refundId, status } of listedRefunds) {
         if (status === 'failed' && !failedRefunds.some(({ key }) => key.startsWith(refundId)))
           yield broken('I17', `${refundId} was admitted, and the provider rejected it`, orderId);
@@ -51,14 +51,16 @@ export const REFUND_RULES: readonly Rule[] = [
     }
   },
 
-  function* whatFitsIsAdmitted({ orders, requests, changes }) {
+  function* whatFitsIsAdmitted({ orders, requests, payment, changes }) {
+    const byStaff = dashboardRefundsOf(payment, changes);
     for (const { orderId = '', amount = 1, response } of ofRefunds(requests)) {
       const order = orders.get(orderId);
       if (order === undefined || !response || problemOf(response) !== 'refund-exceeds-charge')
         continue;
-      // A refund that has failed since was pending then. One that was paid by hand counted twice until its resolve.
+      // A refund that has failed since was pending then. One that staff have paid counted twice until its resolve.
       const taken = totalOf([...order.listedRefunds, ...order.reportedRefunds]);
-      const remainder = totalOf(order.charges) - taken - (changes.get(orderId)?.paidByHand ?? 0);
+      const twice = order.listedRefunds.some(isResolved) ? byStaff(orderId) : 0;
+      const remainder = totalOf(order.charges) - taken - twice;
       if (amount <= remainder)
         yield broken('I17', `rejected ${amount}, though ${remainder} remained`, orderId);
     }
@@ -70,17 +72,23 @@ export const REFUND_RULES: readonly Rule[] = [
       ({ orderId }) => orderId,
     );
     for (const { orderId, listedRefunds } of orders.values()) {
+      const lines = entries.get(orderId) ?? [];
       const expected = listedRefunds.flatMap((refund) => {
         const { refundId, amount, status, items, steps } = refund;
         // Goods that have come back stay back if their refund fails later.
         const wasPaid =
-          status === 'succeeded' || (hasFailedLate(changes, refund) && steps[0]?.state === 'done');
+          status === 'succeeded' ||
+          (hasFailedLate(changes, refund) && /done|resolved/.test(steps[0]?.state ?? ''));
+        // A resolve may have other money, which I20 counts through `amountRefunded`.
+        const isSent = !isResolved(refund) || lines.some(({ key }) => key === `${refundId}:refund`);
         return [
-          ...(status === 'succeeded' && amount > 0 ? [`refund ${refundId}:refund ${amount}`] : []),
+          ...(status === 'succeeded' && amount > 0 && isSent
+            ? [`refund ${refundId}:refund ${amount}`]
+            : []),
           ...(wasPaid && items.length > 0 ? [`release ${refundId}:restock ${countOf(items)}`] : []),
         ];
       });
-      const actual = (entries.get(orderId) ?? []).map((line) =>
+      const actual = lines.map((line) =>
         [line.kind, line.key, 'amount' in line ? line.amount : countOf(line.items)].join(' '),
       );
       const [wanted, found] = [expected, actual].map((all) => all.toSorted().join(', '));
@@ -128,7 +136,7 @@ export const REFUND_RULES: readonly Rule[] = [
       listedRefunds,
       reportedRefunds,
       hasFailedCompensation,
-      refundedInReview,
+      refundedByStaff,
     } of orders.values()) {
       const all = [...listedRefunds, ...reportedRefunds];
       const total = totalOf(succeeded(all));
@@ -139,7 +147,7 @@ export const REFUND_RULES: readonly Rule[] = [
         document?.status !== 'confirmed' &&
         all.length > 0 &&
         !hasFailedCompensation &&
-        refundedInReview === 0
+        refundedByStaff === 0
       ) {
         yield broken('I18', 'has a refund, and is not confirmed', orderId);
       }
@@ -168,6 +176,17 @@ export const REFUND_RULES: readonly Rule[] = [
     }
   },
 ];
+
+/** By order, the total of its Dashboard refunds, including those that have failed. */
+function dashboardRefundsOf(
+  payment: Facts['payment'],
+  changes: Facts['changes'],
+): (orderId: string) => number {
+  const paid = groupBy(payment.filter(isDashboardRefund), ({ orderId }) => orderId);
+  return (orderId) =>
+    totalOf(paid.get(orderId) ?? []) +
+    totalOf(changes.get(orderId)?.failedRefunds.filter(isDashboardRefund) ?? []);
+}
 
 /** @param requests all requests with one key. */
 function flawOf(

@@ -22,11 +22,14 @@ export type Invariant =
   | 'I18' // A key has one refund. If it succeeded, it moved its money and stock once. If it failed, it moved none.
   | 'I19' // Every final state reaches the webhook receiver, signed, under one event ID and with one body.
   | 'I20' // An order shows the provider's refunds and dispute. If it keeps a customer's money, it needs an operator.
-  | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds.
+  | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds. `explain` finds no others.
   | 'I22' // Returned units never exceed the order's, and the order knows how many are still out.
   | 'I23' // A charged order has passed the shop's check. Each of the shop's steps is in effect once if it is confirmed, and otherwise not at all.
   | 'I24' // No order is confirmed after its money was known to be gone.
   | 'I25' // Every cancelled order has a cause in the journal.
+  | 'I26' // No refund is sent beside a later Dashboard refund that no retry has named, unless its call was in flight.
+  | 'I27' // While a hold says what is due, its call is not sent, and no more than that is paid outside.
+  | 'I28' // The events of an order's refunds count each unit that was paid once.
   | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {

@@ -27,6 +27,7 @@ export function createAftermath(account: Account, random: Random) {
   const failedLate = new Set<string>();
   let steps = 0;
   const spared = new Set<string>();
+  const undisputed = new Set<string>();
   const oneOf = <T>(items: readonly T[]): T | undefined =>
     items[random.between(0, items.length - 1)];
 
@@ -43,7 +44,7 @@ export function createAftermath(account: Account, random: Random) {
   }
 
   function dispute(intentId: string): boolean {
-    if (account.disputeOf(intentId) !== undefined) return false;
+    if (account.disputeOf(intentId) !== undefined || undisputed.has(intentId)) return false;
     const amount = Math.ceil(account.intentOf(intentId).amount * random.pick([1, 1, 0.5]));
     account.dispute(
       intentId,
@@ -78,6 +79,20 @@ export function createAftermath(account: Account, random: Random) {
     /** An order ignores later changes to money that an operator has settled, so the aftermath leaves it alone. */
     spare: (orderId: string): void => void spared.add(orderId),
 
+    /**
+     * For an order whose refund may be resolved. Its Dashboard refunds can still fail, but no dispute will pay the resolve.
+     *
+     * @returns false if it has a dispute already.
+     */
+    spareDisputes: (orderId: string): boolean => {
+      const paid = account
+        .intents()
+        .find(({ status, metadata }) => status === 'succeeded' && metadata['order_id'] === orderId);
+      if (paid === undefined || account.disputeOf(paid.id) !== undefined) return false;
+      undisputed.add(paid.id);
+      return true;
+    },
+
     /** Makes one random change, if it finds a payment that allows it. */
     step(orders: readonly EndedOrder[]): void {
       if (steps >= orders.length * STEPS_PER_ORDER) return;
@@ -109,7 +124,8 @@ export function createAftermath(account: Account, random: Random) {
           (id) => account.dispute(id, oneOf(nextOf(id) ?? [])),
         );
       const open = (): void => pick(() => true, dispute);
-      random.pick([refundSome, refundSome, open, advance, failOf(true), failOf(false)])();
+      const failPart = (): void => pick(({ intentId }) => undisputed.has(intentId), failRefund);
+      random.pick([refundSome, refundSome, open, advance, failOf(true), failOf(false), failPart])();
     },
 
     /** Makes one change of each kind, each to another confirmed order. */

@@ -1,6 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { Clients } from '../clients.js';
 import type { FaultControl } from '../../test/support/downstream.js';
+import type { Action } from '../journal.js';
 import type { Product } from '../product.js';
 import type { Random } from '../../test/support/random.js';
 
@@ -18,6 +19,8 @@ export interface FaultContext {
   readonly markMissed: () => void;
   /** Journals that the fault is about to cancel, terminate or reset an order's workflow. */
   readonly markTarget: (orderId: string) => void;
+  /** Journals what staff have done. */
+  readonly markAction: (action: Action, orderId: string) => void;
 }
 
 export interface PlannedFault {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Operation, SeenCall, ServiceFault } from '../../test/support/downstream.js';
-import { readOrder } from '../operator.js';
+import { readOrder } from '../refund-operator.js';
 import type { LinkName, Role } from '../product.js';
 import { tryUntil } from '../../test/support/until.js';
 import type { FaultContext, PlannedFault } from './fault.js';

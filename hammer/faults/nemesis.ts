@@ -53,7 +53,7 @@ export interface Nemesis {
  */
 export function createNemesis(
   seed: string,
-  context: Omit<FaultContext, 'markStart' | 'markMissed' | 'markTarget' | 'random'>,
+  context: Omit<FaultContext, `mark${string}` | 'random'>,
   recorder: Recorder,
   maxPauseMs: number,
   wanted: RegExp,
@@ -81,8 +81,10 @@ export function createNemesis(
     };
     const markTarget = (orderId: string): void =>
       recorder.record({ type: 'interference', orderId });
+    const markAction: FaultContext['markAction'] = (action, orderId) =>
+      recorder.record({ type: 'action', action, orderId });
     try {
-      await fault.cause({ ...context, random, markStart, markMissed, markTarget });
+      await fault.cause({ ...context, random, markStart, markMissed, markTarget, markAction });
     } catch (error) {
       // The fault may have had no effect, so it does not count and runs again.
       say(`  ${fault.name}: ${error instanceof Error ? error.message : String(error)}`);

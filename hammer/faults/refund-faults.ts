@@ -1,6 +1,10 @@
 /** Faults for the workflows of refunds and webhook deliveries. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { WorkflowHandle } from '@temporalio/client';
-import type { ServiceFault } from '../../test/support/downstream.js';
+import type { FaultControl, Operation, ServiceFault } from '../../test/support/downstream.js';
+import { sum } from '../checks/facts.js';
+import { IN_FLIGHT_MS } from '../checks/held-calls.js';
+import type { ClientOrder } from '../clients.js';
 import type { RefundKey } from '../refund-clients.js';
 import { readRefunds } from '../refund-operator.js';
 import { tryUntil, until } from '../../test/support/until.js';
@@ -55,12 +59,58 @@ const untilStuck: Act = ({ product }, { orderId }) => {
   return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`);
 };
 
-/** Refunds the whole order at the provider, which must then reject a refund that the API has admitted. */
+/** Refunds the whole order at the provider, which must then reject the admitted refund that an operator sends in addition. */
 const overtake: Act = async ({ clients, payment }, { orderId, key }) => {
   await clients.refunds.refundOutside(orderId, key.order.body.amount);
   await payment.set([]);
   // The first request got a 202. Overtime goes on until a client has seen the rejection.
   await clients.refunds.replay(key, TIMEOUT_MS);
+};
+
+/** The shares of an order that its client asks for, and how much staff refund for their sum. */
+const BESIDE = [
+  ['Dashboard refunds of a part of an unsent refund', [0.3], 0.4],
+  ['Dashboard refunds of the sum of two unsent refunds', [0.2, 0.1], 1],
+  ['Dashboard refunds of more than an unsent refund', [0.2], 1.5],
+  ['Dashboard refunds of a part of an unsent refund', [0.3], 0.7],
+] as const;
+
+/**
+ * Rejects every refund and compensation, so that they need an operator. For some orders the service is down instead, so
+ * their calls go on by themselves. Meanwhile staff refund other amounts at the provider.
+ */
+const refundBeside: PlannedFault = {
+  name: 'dashboard:unsent-refunds',
+  cause: async (context) => {
+    const { clients, payment, random } = context;
+    const orders = unrefundedOrders(context).slice(-BESIDE.length);
+    if (orders.length < BESIDE.length) return;
+    const rejects = { operation: 'refund', fault: 'error-before', status: 400 } as const;
+    const outages = orders
+      .filter(() => random.chance(0.4))
+      .map(({ orderId }) => ({ ...rejects, status: 503, orderId }));
+    const play = async ({ orderId, planned }: UnrefundedOrder, index: number): Promise<void> => {
+      const [action, shares, factor] = BESIDE[index] ?? BESIDE[0];
+      const amounts = shares.map((share) => Math.ceil(planned.body.amount * share));
+      const keys = amounts.map((amount) =>
+        clients.refunds.newKey(orderId, planned, { restock: false, amount }),
+      );
+      if (!(await untilCalled(context, payment, keys, 'refund'))) return;
+      // Stripe's times are in seconds, and the checker must know that the requests came first.
+      await sleep(1_000);
+      if (await clients.refunds.refundOutside(orderId, Math.ceil(sum(amounts) * factor)))
+        context.markAction(action, orderId);
+    };
+    try {
+      if (!(await payment.set([...outages, rejects]))) return;
+      await context.markStart();
+      await Promise.all(orders.map(play));
+      // A refund that is sent after this cannot have been in flight.
+      await sleep(IN_FLIGHT_MS + 1_000);
+    } finally {
+      await payment.set([]);
+    }
+  },
 };
 
 /** By lane. */
@@ -82,6 +132,7 @@ export const REFUND_FAULTS = {
       { operation: 'refund', fault: 'error-before', status: 503 },
       overtake,
     ),
+    refundBeside,
   ],
   inventory: [
     duringRefund('terminate:mid-restock', { operation: 'release', fault: 'hold' }, terminate),
@@ -104,39 +155,56 @@ function interrupt({ temporal, random }: FaultContext, run: WorkflowHandle): Pro
   ])();
 }
 
+type UnrefundedOrder = Pick<ClientOrder, 'planned'> & { readonly orderId: string };
+
+/** The confirmed orders whose money nobody has touched, oldest first. */
+function unrefundedOrders({ clients, product }: FaultContext): UnrefundedOrder[] {
+  const changed = new Set(product.stripe?.changedOrders());
+  return clients.orders.flatMap(({ planned, final, orderIds: [orderId] }) => {
+    if (orderId === undefined || final?.status !== 201 || !planned.isPlain) return [];
+    const isTouched =
+      planned.refunds ?? (clients.refunds.keys.has(orderId) || changed.has(orderId));
+    return isTouched ? [] : { orderId, planned };
+  });
+}
+
+/** Requests the refunds of one order. @returns whether all are admitted, and the service has got a call for that order. */
+function untilCalled(
+  { clients }: FaultContext,
+  control: FaultControl,
+  keys: readonly RefundKey[],
+  operation: Operation,
+): Promise<boolean> {
+  const unknown = (): RefundKey[] => keys.filter(({ refundId }) => refundId === undefined);
+  const isCalled = async (): Promise<boolean> => {
+    for (const key of unknown()) await clients.refunds.request(key, 'respond-async');
+    const calls = await control.calls();
+    return calls.some((call) => call.orderId === keys[0]?.orderId && call.operation === operation);
+  };
+  return tryUntil(async () => (await isCalled()) && unknown().length === 0, TIMEOUT_MS, 200);
+}
+
 /** Refunds a confirmed order, and acts while `fault` keeps one of the refund's calls from ending. */
 function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault {
   return {
     name,
     cause: async (context) => {
-      const { orders, refunds } = context.clients;
-      const changed = new Set(context.product.stripe?.changedOrders());
-      const order = orders.findLast(
-        ({ planned, final, orderIds }) =>
-          final?.status === 201 &&
-          planned.isPlain &&
-          !planned.refunds &&
-          ![...orderIds].some((id) => refunds.keys.has(id) || changed.has(id)),
-      );
-      const [orderId] = order?.orderIds ?? [];
-      if (order === undefined || orderId === undefined) return;
+      const order = unrefundedOrders(context).at(-1);
+      if (order === undefined) return;
+      const { orderId } = order;
       const restock = fault.operation === 'release';
       const control = restock ? context.inventory : context.payment;
       if (!(await control.set([{ ...fault, orderId }]))) return;
       // A provider would reject a second full refund, and so hide it. A second third goes through.
       const amount = Math.ceil(order.planned.body.amount / 3);
-      const key = refunds.newKey(
+      const key = context.clients.refunds.newKey(
         orderId,
         order.planned,
         restock && context.random.chance(0.5) ? { restock } : { restock, amount },
       );
-      const isCalled = async (): Promise<boolean> => {
-        if (key.refundId === undefined) await refunds.request(key, 'respond-async');
-        const calls = await control.calls();
-        return calls.some((call) => call.orderId === orderId && call.operation === fault.operation);
-      };
       try {
-        if (!(await tryUntil(isCalled, TIMEOUT_MS, 200)) || key.refundId === undefined) return;
+        const isCalled = await untilCalled(context, control, [key], fault.operation);
+        if (!isCalled || key.refundId === undefined) return;
         await context.markStart();
         await act(context, { orderId, refundId: key.refundId, key });
       } finally {

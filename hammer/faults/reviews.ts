@@ -6,7 +6,7 @@ import { AS_WORKER } from '../../test/support/downstream.js';
 import { send } from '../../test/support/send.js';
 import { REVIEW_EVENTS } from '../journal.js';
 import type { OrderDocument, Recorder, ReviewEvent } from '../journal.js';
-import { readOrder } from '../operator.js';
+import { readOrder } from '../refund-operator.js';
 import type { Product } from '../product.js';
 import { createRandom } from '../../test/support/random.js';
 import type { Behavior, ShopCall } from '../../test/support/shop-services.js';

@@ -130,14 +130,13 @@ function changedRun(): Run {
       orderId: CONFIRMED,
       dispute: { ...DISPUTE, hasTakenMoney: true },
       failedRefunds: [],
-      paidByHand: 0,
     },
-    { orderId: SOLD_OUT, dispute: null, failedRefunds: [failed], paidByHand: 0 },
+    { orderId: SOLD_OUT, dispute: null, failedRefunds: [failed] },
   ];
   const rows = [row(CONFIRMED, 101, 40, 60), row(SOLD_OUT, 103, 0, 0), row(CANCELLED, 107, 107, 0)];
   run.others.push(
     { type: 'provider-changes', changes },
-    event(CONFIRMED, 'refund.succeeded', OUTSIDE.refundId),
+    { ...event(CONFIRMED, 'refund.succeeded', OUTSIDE.refundId), amount: 40 },
     event(SOLD_OUT, 'refund.failed', COMPENSATION.refundId),
     { ...event(CONFIRMED, 'order.disputed'), topic: 'lost' },
     { ...event(SOLD_OUT, 'order.needs_attention'), topic: 'money-kept' },

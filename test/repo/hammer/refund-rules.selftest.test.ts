@@ -151,7 +151,10 @@ function refundedRun(): RefundedRun {
   pay(run, LAST, 71);
   run.inventory.push({ ...release(1), key: `${LAST}:restock` });
   run.others.push(
-    ...listed.map(({ refundId, status }) => event(CONFIRMED, `refund.${status}`, refundId)),
+    ...listed.map(({ refundId, status, amount }) => ({
+      ...event(CONFIRMED, `refund.${status}`, refundId),
+      amount,
+    })),
   );
   return run;
 }
