@@ -109,7 +109,7 @@ export function createRunbook(
       const { amountDue: due, outcomeUnknown, paymentUnread } = hold;
       if (due === undefined) return;
       recorder.record({ type: 'due', ...call, isInDoubt: outcomeUnknown === true });
-      if (!(await hasWaited(call, 'held')) || due === 0 || paymentUnread) return;
+      if (!(await hasWaited(call, 'held')) || due === 0) return;
       const isRest = paidInPart.has(idOf(call)) && random.chance(0.7);
       const way = isRest
         ? 'whole'
@@ -117,7 +117,7 @@ export function createRunbook(
       if (way === 'lift') {
         if ((await tell('retry', call, 'nobody has paid', { liftHold: true })) === 202)
           count('holds lifted', call);
-      } else if (way === 'outside' && !outcomeUnknown) {
+      } else if (way === 'outside' && !outcomeUnknown && !paymentUnread) {
         product.stripe?.spare(call.orderId);
         if ((await tell('resolve', call, 'by bank transfer', { paidOutside: true }, due)) === 202)
           count('holds paid outside', call);
