@@ -178,6 +178,7 @@ export interface OrderDocument {
     readonly compensationState: string;
     readonly waitingSince?: string;
     readonly hold?: Hold;
+    readonly interventions?: readonly { readonly paidOutside?: true }[];
   }[];
 }
 

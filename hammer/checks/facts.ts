@@ -221,6 +221,13 @@ function orderFacts(
   const goods = groupBy(inventory.filter(isOfOrder), ({ orderId }) => orderId);
   const byStaff = groupBy(payment.filter(isDashboardRefund), ({ orderId }) => orderId);
   const held = new Set(dues.flatMap(({ orderId, refundId }) => (refundId ? [] : orderId)));
+  const dueOutside = new Map(
+    journal.flatMap((one) =>
+      one.type === 'invoke' && one.request === 'resolve-undo' && one.amount !== undefined
+        ? [[one.orderId, one.amount] as const]
+        : [],
+    ),
+  );
   const documents = journal.flatMap((entry) => (entry.type === 'order' ? [entry] : []));
   return new Map(
     documents.map(
@@ -236,7 +243,8 @@ function orderFacts(
           (hadRefund || wasHeld) && document?.status === 'cancelled'
             ? totalOf(byStaff.get(orderId) ?? [])
             : 0;
-        const paidOutside = wasHeld ? (document?.amountSettled ?? 0) : 0;
+        const paidOutside =
+          document && isCompensatedOutside(document) ? (dueOutside.get(orderId) ?? 0) : 0;
         const net = totalOf(charges) - totalOf(refunds) - refundedByStaff - paidOutside;
         return [
           orderId,
@@ -262,6 +270,13 @@ function orderFacts(
     ),
   );
 }
+
+/** Whether an operator has taken over the payment's stuck compensation, to pay it outside the provider. */
+export const isCompensatedOutside = ({ steps }: OrderDocument): boolean =>
+  steps.some(
+    ({ compensationState, interventions = [] }) =>
+      compensationState === 'resolved' && interventions.some(({ paidOutside }) => paidOutside),
+  );
 
 export const isResolved = ({ steps }: RefundDocument): boolean =>
   steps.some(({ name, state }) => name === 'refund' && state === 'resolved');

@@ -2,6 +2,7 @@ import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.js'
 import {
   byHandKeyOf,
   groupBy,
+  isCompensatedOutside,
   isDashboardRefund,
   isResolved,
   paidOutsideOf,
@@ -161,7 +162,8 @@ export function moneyFlaws(
     dispute,
   } = document;
   const held = money.charged - money.refunded - money.disputed - amountSettled;
-  const kept = status === 'cancelled' ? Math.max(0, held) : 0;
+  // I3 compares what the provider holds with what the operator has paid for the compensation.
+  const kept = status === 'cancelled' && !isCompensatedOutside(document) ? Math.max(0, held) : 0;
   const nameOf = (one: typeof dispute): string =>
     one ? `${one.id} ${one.status} ${one.amount}` : 'none';
   const comparisons = {
