@@ -24,7 +24,7 @@ describe("the hammer's refund faults", () => {
         orders: [CONFIRMED],
         refunds: {
           keys: new Map(),
-          newKey: () => ({ refundId: 'r1', order: CONFIRMED.planned }),
+          newKey: () => ({ orderId: 'o1', refundId: 'r1', order: CONFIRMED.planned }),
           refundOutside: (orderId: string, amount: number) =>
             note(`refund ${amount} of ${orderId}`),
           replay: ({ refundId }: { refundId: string }) => note(`ask for ${refundId}`),
