@@ -333,6 +333,15 @@ describe('the payment mirror of an order of ¥1,000', () => {
     });
   }
 
+  it('does not report an outside refund yet that may pay a stuck one whose own refund has failed', async () => {
+    const id = await order();
+    const refundKey = `${await refund(id, refundIn('stuck', 'needs_attention'))}:refund`;
+
+    await show(id, [reported(300, { refundKey, ...FAILED }), reported(100)]);
+
+    assert.deepEqual(await events('refund.succeeded'), []);
+  });
+
   it('gives no pending reason for a refund that has succeeded since the last read', async () => {
     const id = await order();
     const refundKey = `${await refund(id, refundIn('running', 'processing'))}:refund`;
