@@ -139,6 +139,14 @@ function returned(...releases: [key: string, quantity: number][]): Evidence {
 }
 const OUTSIDE = [[entry('re_1', 300)], reported('re_1', 300)] as const;
 
+const VIEW = {
+  version: 1,
+  state: 'charged',
+  amountCharged: ALL,
+  providerRefunds: [],
+  dispute: null,
+};
+
 const SOUND: Readonly<Record<string, Evidence>> = {
   'a hold and its capture': called(captured(HOLD, CHARGE), 'capture', `${orderId}:cap`),
   'a voided hold': soldOut(HOLD, TOMBSTONE),
@@ -161,6 +169,14 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   'a refund that failed later': called(refunded([FAILED_LATER], []), 'refund', 'A:refund'),
   'a refund that was resolved by bank transfer': refunded([RESOLVED], []),
   'a refund that was resolved at the provider': refunded([RESOLVED], ...OUTSIDE),
+  'a resolved refund that failed later, and whose own call never reached the provider': {
+    ...refunded([{ ...RESOLVED, hasFailedLater: true }], []),
+    charge: {
+      state: 'charged',
+      refunds: [reported('A:refund', 300, 'pending')],
+      view: VIEW,
+    },
+  },
   'a restock': released(restocked, 'B:restock'),
   'two returns without money': returned(['A', 1], ['B', 2]),
   'a compensation of what an outside refund left': {
@@ -169,13 +185,6 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   },
 };
 
-const VIEW = {
-  version: 1,
-  state: 'charged',
-  amountCharged: ALL,
-  providerRefunds: [],
-  dispute: null,
-};
 const DISPUTED = { ...VIEW, dispute: { id: 'du_1', status: 'lost', amount: ALL, reason: null } };
 const viewed = (evidence: Evidence, view: PaymentView): Evidence => ({
   ...evidence,

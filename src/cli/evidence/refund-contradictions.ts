@@ -51,6 +51,9 @@ function moneyContradictions({ payment, charge }: Evidence, refund: RefundRow): 
   if (status === 'failed') {
     if (entry !== undefined) return [`${subject} has failed and has a ledger entry`];
     if (reported === undefined || reported.status === 'failed') return [];
+    // A service lists a call without a result as pending, and a resolved call never gets one.
+    const isUnsent = charge.view?.providerRefunds.every(({ refundKey }) => refundKey !== key);
+    if (state === 'resolved' && reported.status === 'pending' && isUnsent) return [];
     return [`${subject} has failed, and the payment service reports it as ${reported.status}`];
   }
   // An operator returns a resolved refund by other means, and may have done so for one whose result is lost.
