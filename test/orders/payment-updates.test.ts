@@ -47,7 +47,11 @@ describe('the reads of the payment of an order of ¥1,000', () => {
   const rowOf = async (id: string) => (await mirror.store.read(id))!.order;
   const documentOf = async (id: string) => documentOfRow(UI, await rowOf(id));
 
-  function updatesOf({ hasChanges = true, cancel = () => Promise.resolve() } = {}) {
+  function updatesOf({
+    hasChanges = true,
+    cancel = () => Promise.resolve(),
+    holds = NO_HOLDS as object,
+  } = {}) {
     const saga = { wake: () => Promise.resolve(calls.push('wake')), cancel };
     return createPaymentUpdates({
       payment: { url: payment.url },
@@ -55,7 +59,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
       refunds: saga,
       refundStore: createRefundStore(database.pool),
       mirror,
-      holds: NO_HOLDS,
+      holds,
       hasChanges,
       servesCharges: true,
       logger: SILENT,
@@ -110,6 +114,17 @@ describe('the reads of the payment of an order of ¥1,000', () => {
     it('fail for the guard, which must not take that for no refunds', async () => {
       await assert.rejects(updatesOf().fresh(await rowOf(id)), /lacks the fields/);
     });
+  });
+
+  it('are repeated by a worker if one for a held call fails after a notification', async () => {
+    const id = await order();
+    charge = { status: 503 };
+    const holds = { ...NO_HOLDS, ofOrder: () => Promise.resolve([{}]) };
+
+    await updatesOf({ holds }).refresh(await rowOf(id), true);
+
+    const reads = await database.pool.query('select from payment_reads where order_id = $1', [id]);
+    assert.equal(reads.rowCount, 1);
   });
 
   it('are not needed to reject the refund of an open order', async () => {

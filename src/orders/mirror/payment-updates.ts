@@ -99,6 +99,8 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
       } catch (err) {
         // A wrong key may soon be corrected, so only another resolve takes the operator's word for such a payment.
         await holds.review(order, held, isPermanentFailure(err) ? 'never' : 'failed');
+        // A sender may not repeat its notification, and a hold needs the next read.
+        if (held.length > 0 && !isStrict) await mirror.store.requestRead(order.id);
         // The feed would repeat a read for ever. A sender gives up by itself, and its repeat may find the right key.
         if (isStrict ? isLastingFailure(err) : isPermanentFailure(err)) return isWoken;
         logger.warn({ err, orderId: order.id }, 'could not read a payment after a notification');
