@@ -47,11 +47,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
   const rowOf = async (id: string) => (await mirror.store.read(id))!.order;
   const documentOf = async (id: string) => documentOfRow(UI, await rowOf(id));
 
-  function updatesOf({
-    hasChanges = true,
-    cancel = () => Promise.resolve(),
-    holds = NO_HOLDS as object,
-  } = {}) {
+  function updatesOf({ hasChanges = true, cancel = () => Promise.resolve(), holds = {} } = {}) {
     const saga = { wake: () => Promise.resolve(calls.push('wake')), cancel };
     return createPaymentUpdates({
       payment: { url: payment.url },
@@ -59,7 +55,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
       refunds: saga,
       refundStore: createRefundStore(database.pool),
       mirror,
-      holds,
+      holds: { ...NO_HOLDS, ...holds },
       hasChanges,
       servesCharges: true,
       logger: SILENT,
@@ -119,7 +115,7 @@ describe('the reads of the payment of an order of ¥1,000', () => {
   it('are repeated by a worker if one for a held call fails after a notification', async () => {
     const id = await order();
     charge = { status: 503 };
-    const holds = { ...NO_HOLDS, ofOrder: () => Promise.resolve([{}]) };
+    const holds = { ofOrder: () => Promise.resolve([{}]) };
 
     await updatesOf({ holds }).refresh(await rowOf(id), true);
 
