@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { STEP_EXECUTIONS } from '../../src/saga/common/protocol.js';
-import { loseRecord } from '../support/records.js';
 import { A_BODY, startApi } from './stack.js';
 import type { ApiResponse, ApiStack } from './stack.js';
 
@@ -10,7 +9,6 @@ const SOLD_OUT = { ...A_BODY, items: ['BOOK', 'GONE'].map((sku) => ({ sku, quant
 
 describe('the fields of a checkout', () => {
   let api: ApiStack;
-  const sql = (text: string, ...values: unknown[]) => api.database.pool.query(text, values);
   const read = async ({ headers }: ApiResponse) => (await api.get(headers['location']!)).json;
 
   before(async () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
 import { temporaryFolder } from '../support/cleanup.js';
 import type { OrderDocument } from '../../src/orders/documents.js';
 import { WAKE_SIGNAL } from '../../src/saga/common/index.js';

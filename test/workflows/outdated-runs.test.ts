@@ -235,13 +235,13 @@ describe('an open run of workflow version 1', () => {
         { interceptors: [refuseOutdatedCalls] },
       );
       const call = (input: object) =>
-        environment.run((_: object) => Promise.resolve('called'), input);
+        environment.run((given: object) => Promise.resolve(given), input);
 
       await assert.rejects(
         call({ orderId: 'ORD-1' }),
         (error) => error instanceof ApplicationFailure && !error.nonRetryable,
       );
-      assert.equal(await call({ sagaStep: {} }), 'called');
+      assert.deepEqual(await call({ sagaStep: {} }), { sagaStep: {} });
     });
   }
 });

@@ -229,7 +229,8 @@ const SCENARIOS: readonly MoneyScenario[] = [
 
 export const moneyScenariosOf = (release: Release): readonly MoneyScenario[] =>
   SCENARIOS.filter(
-    ({ format = 3, lastFormat = Infinity }) => format <= release.format && release.format <= lastFormat,
+    ({ format = 3, lastFormat = Infinity }) =>
+      format <= release.format && release.format <= lastFormat,
   );
 
 export async function stageMoney(system: System, release: Release): Promise<StagedMoney> {
