@@ -103,7 +103,7 @@ describe('guarantee: the services and an operator together return money and stoc
     }));
 
   it('does not write off the restock when a resolve is repeated', () =>
-    runTrial(setting, 'refund with restock', REJECTING, async (trial) => {
+    runTrial(setting, 'refund with restock', { ...REJECTING, way: 'dashboard' }, async (trial) => {
       await untilStuck(trial, 'refund');
       assert.ok(await trial.operator.request('resolve', 'refund', false));
       await untilStuck(trial, 'restock');
