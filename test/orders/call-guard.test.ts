@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.js';
-import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.js';
+import type { PaymentView } from '../../src/domain/payment-contract.js';
 import { createCallGuard } from '../../src/orders/mirror/call-guard.js';
 import { readChangesOnce } from '../../src/orders/mirror/change-feed.js';
 import type { ChangeFeed } from '../../src/orders/mirror/change-feed.js';
@@ -18,23 +17,12 @@ import { withGuardedCalls } from '../../src/worker/guarded-calls.js';
 import { LIMITS, SILENT } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
+import { reported } from '../support/reported-refund.js';
 import { insertOrder, insertRefund } from '../webhooks/support.js';
 
 const UI = { namespace: 'default', temporalUiUrl: undefined };
 const BY = { who: 'ada', operator: 'ops', why: 'by hand' };
 const OLD = /^CallHeld: .*over an hour old.*repeat any resolves/;
-
-const reported = (amount: number, fields: Partial<ReportedRefund> = {}): ReportedRefund => ({
-  id: `re_${randomUUID()}`,
-  refundKey: null,
-  isCompensation: false,
-  amount,
-  status: 'succeeded',
-  pendingReason: null,
-  failureCode: null,
-  createdAt: new Date().toISOString(),
-  ...fields,
-});
 
 describe('the guard of the calls that return money of an order of ¥1,000', () => {
   let database: TestDatabase;

@@ -42,11 +42,11 @@ describe('an order with many refunds', () => {
 
   async function showPayment(orderId: string): Promise<void> {
     const state = (await mirror.store.read(orderId))!;
-    const providerRefunds = state.refunds.map(({ id, amount }): ReportedRefund => ({
+    const providerRefunds = state.refunds.map(({ id, input }): ReportedRefund => ({
       id: `re_${id}`,
       refundKey: refundKeyOf(id),
       isCompensation: false,
-      amount,
+      amount: input.amountMinor,
       status: 'pending',
       pendingReason: null,
       failureCode: null,

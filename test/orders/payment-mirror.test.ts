@@ -25,6 +25,7 @@ import { startServer } from '../support/local-server.js';
 import { anOrder, NO_HOLDS } from '../support/orders.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
+import { reported } from '../support/reported-refund.js';
 import { insertOrder, insertRefund } from '../webhooks/support.js';
 import type { Event } from '../webhooks/support.js';
 
@@ -51,17 +52,6 @@ const refundIn = (state: string, status = 'confirmed') => ({
   steps: [{ name: 'refund', state }],
 });
 
-const reported = (amount: number, fields: Partial<ReportedRefund> = {}): ReportedRefund => ({
-  id: `re_${randomUUID()}`,
-  refundKey: null,
-  isCompensation: false,
-  amount,
-  status: 'succeeded',
-  pendingReason: null,
-  failureCode: null,
-  createdAt: new Date().toISOString(),
-  ...fields,
-});
 const FAILED = { status: 'failed', failureCode: 'expired_or_canceled_card' } as const;
 const failedCompensation = () => reported(1_000, { isCompensation: true, ...FAILED });
 const dispute = (status: string) => ({ id: 'du_1', status, amount: 1_000, reason: 'fraudulent' });

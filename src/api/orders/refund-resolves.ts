@@ -114,7 +114,7 @@ async function holdRefund(
     return { ...documentOfRefund(context.documents, row), warning: HELD_WARNING };
   if (resolve === undefined || !isOwnHold(by, resolve) || !isAsStored(resolve, false))
     throw notStuck();
-  return withWarning(refund, read, refundWarning(read.order, rows, row));
+  return withWarning(refund, warningField(read, refundWarning(read.order, rows, row)));
 }
 
 function requireSettleable(order: OrderRow, refund: RefundDocument): void {
@@ -149,19 +149,17 @@ async function resolveStuck(
     if (!(await context.refunds.signalOperator(before, 'resolve', { ...by, terms, step })))
       throw notStuck();
   }
-  if (!isMoney || step === 'restock')
-    return withWarning(refund, { ...read, isStale: false }, undefined);
+  if (!isMoney || step === 'restock') return withWarning(refund, {});
 
   const { rows, row } = await rowsOf(context, order, refund);
   if (!isAsStored(resolveOf(moneyStepOf(row)), paidOutside)) throw notStuck();
-  return withWarning(refund, read, refundWarning(order, rows, before));
+  return withWarning(refund, warningField(read, refundWarning(order, rows, before)));
 }
 
 function withWarning(
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve has a warning of its own
   { warning: outdated, ...refund }: RefundDocument,
-  read: PaymentRead,
-  warning: string | undefined,
+  field: Pick<RefundDocument, 'warning'>,
 ): RefundDocument {
-  return { ...refund, ...warningField(read, warning) };
+  return { ...refund, ...field };
 }

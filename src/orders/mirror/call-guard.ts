@@ -54,7 +54,7 @@ export function createCallGuard(
       if (isHeld) return RESOLVED;
       if (updates === undefined && !isOld) return undefined;
       const state = await store.read(call.orderId);
-      const refund = state?.rows.find(({ id }) => id === call.sagaId);
+      const refund = state?.refunds.find(({ id }) => id === call.sagaId);
       if (!state || !refund) throw new Error('Not sent yet: the order or the refund has no row');
       // A repeat of a refund that the provider has only asks for its state.
       if (refundUnder(refund.key, state.order.payment?.view)) return undefined;

@@ -10,6 +10,7 @@ import type { Orders } from '../bind-orders.js';
 import { readPayment } from '../read-payment.js';
 import type { OrderRow } from '../store/order-rows.js';
 import type { MirrorState } from '../store/payments.js';
+import { toOwnRefund } from '../store/refund-rows.js';
 import type { PaymentMirror } from './payment-mirror.js';
 
 /** People do not refund or dispute a payment this soon, so a quick order needs no read. */
@@ -60,7 +61,7 @@ export function createCommitCheck(
     if (view === undefined) return cancelIfGone(order);
     const current = await mirror.add(stored, view).catch(async (err: unknown) => {
       // The cancel cannot wait for a retry, whose read may fail.
-      const unstored = withView(order.payment, readOf(view, order, refunds), now);
+      const unstored = withView(order.payment, readOf(view, order, refunds.map(toOwnRefund)), now);
       await cancelIfGone({ ...order, payment: unstored });
       retryOrGoOn(err);
       return order;

@@ -17,6 +17,7 @@ import { withoutRefund, withPayment } from '../store/order-rows.js';
 import type { OrderRow } from '../store/order-rows.js';
 import { createPaymentStore } from '../store/payments.js';
 import type { MirrorState, NewEvent } from '../store/payments.js';
+import { toOwnRefund } from '../store/refund-rows.js';
 import type { RefundRow } from '../store/refund-rows.js';
 import { createRefundStore } from '../store/refunds.js';
 import { moneyEvents, settledEvent } from './money-events.js';
@@ -48,7 +49,10 @@ export function createPaymentMirror(
       await store.markReadable(orderId);
       if (status === 'confirmed' && payment === null && isUntouched(view)) return before.order;
       const followsVersion = payment?.view.version;
-      const read = { ...readOf(view, before.order, before.refunds), followsVersion };
+      const read = {
+        ...readOf(view, before.order, before.refunds.map(toOwnRefund)),
+        followsVersion,
+      };
       const failedLater: RefundRow[] = [];
       const { order, events } = await inTransaction(pool, async (tx) => {
         const refunds = await refundStore.lockOfOrder(tx, tenant, orderId);

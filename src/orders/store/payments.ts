@@ -1,6 +1,6 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
-import type { OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
+import type { PaymentRecord } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
 import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { Limits } from '../../saga/model/index.js';
@@ -9,7 +9,6 @@ import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
 import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';
 import type { OrderRow } from './order-rows.js';
-import { toOwnRefund } from './refund-rows.js';
 import type { RefundRow } from './refund-rows.js';
 
 /** The states that events have reported for each subject, oldest first. */
@@ -17,9 +16,8 @@ export type Announced = Readonly<Record<string, readonly string[]>>;
 
 export interface MirrorState {
   readonly order: OrderRow;
-  readonly refunds: readonly OwnRefund[];
-  /** The rows of those refunds, without what other tables add. */
-  readonly rows: readonly RefundRow[];
+  /** The rows of its refunds, without what other tables add. */
+  readonly refunds: readonly RefundRow[];
   readonly announced: Announced;
   /** Changes whenever the order or one of its refunds does. Null if all have ended. */
   readonly openState: string | null;
@@ -53,11 +51,9 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
     async read(orderId: string, db: Queryable = pool): Promise<MirrorState | undefined> {
       const [row] = (await db.query<Columns>(prepared(readState, [orderId]))).rows;
       if (row === undefined) return undefined;
-      const rows = refundsIn(row);
       return {
         order: toOrderRow(row),
-        refunds: rows.map(toOwnRefund),
-        rows,
+        refunds: refundsIn(row),
         announced: (row['payment'] as { announced: Announced } | null)?.announced ?? {},
         openState: row['open_state'] as string | null,
         now: row['now'] as Date,
