@@ -12,9 +12,6 @@ import { within } from '../../util/within.js';
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */
 const HISTORY_WAIT_MS = 3_000;
 
-export const HELD_WARNING =
-  'The call is held, and the money does not count as refunded yet. The hold of its step says what is still to pay. The resolve takes effect by itself once the provider shows that money.';
-
 /** The 409 for an action that a hold rules out. @param notStuck the route's problem for a call that is not stuck. */
 export const heldProblem = ({ type, fields }: Problem, { at }: Hold): Problem =>
   new Problem(type, {

@@ -12,15 +12,9 @@ import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from '../routes/context.js';
 import { stateOf } from '../schemas/accepted-request.js';
 import type { AcceptedRequest } from '../schemas/accepted-request.js';
-import {
-  HELD_WARNING,
-  heldProblem,
-  isOwnHold,
-  recallHistories,
-  requireTakeover,
-} from './hold-rules.js';
+import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.js';
 import { isAsStored, refusePaidOutside, whyNotCompensation } from './resolve-rules.js';
-import { compensationWarning, warningField } from './resolve-warnings.js';
+import { compensationWarning, heldWarning, warningField } from './resolve-warnings.js';
 
 type Accepted = Static<typeof AcceptedRequest>;
 
@@ -75,7 +69,8 @@ async function holdCompensation(
 
   const after = await reread();
   const resolve = resolveOf(paymentStepOf(after));
-  if (resolve === undefined && after.hold) return { ...stateOf(before), warning: HELD_WARNING };
+  if (resolve === undefined && after.hold)
+    return { ...stateOf(before), warning: heldWarning(after) };
   if (resolve === undefined || !isOwnHold(by, resolve) || !isAsStored(resolve, false))
     throw notStuck(after);
   return { ...stateOf(before), ...warningField(read, compensationWarning(read.order)) };

@@ -13,13 +13,7 @@ import { isFinal, isSettled } from '../../saga/model/index.js';
 import { targetOf } from '../../saga/postgres/index.js';
 import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from '../routes/context.js';
-import {
-  HELD_WARNING,
-  heldProblem,
-  isOwnHold,
-  recallHistories,
-  requireTakeover,
-} from './hold-rules.js';
+import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.js';
 import {
   isAsStored,
   NO_MONEY,
@@ -27,7 +21,7 @@ import {
   whyNotFailedRefund,
   whyNotStuckRefund,
 } from './resolve-rules.js';
-import { refundWarning, warningField } from './resolve-warnings.js';
+import { heldWarning, refundWarning, warningField } from './resolve-warnings.js';
 
 export interface RefundResolve extends Resolver {
   readonly step: string | undefined;
@@ -111,7 +105,7 @@ async function holdRefund(
   const { rows, row } = await rowsOf(context, order, refund);
   const resolve = resolveOf(moneyStepOf(row));
   if (resolve === undefined && row.hold)
-    return { ...documentOfRefund(context.documents, row), warning: HELD_WARNING };
+    return { ...documentOfRefund(context.documents, row), warning: heldWarning(read.order, row) };
   if (resolve === undefined || !isOwnHold(by, resolve) || !isAsStored(resolve, false))
     throw notStuck();
   return withWarning(refund, warningField(read, refundWarning(read.order, rows, row)));

@@ -1,5 +1,5 @@
 /** What the operator of a resolve must know before they pay. */
-import { isLive, dashboardRefundsLike } from '../../domain/money-facts.js';
+import { isLive, dashboardRefundsLike, providerRefundsOf } from '../../domain/money-facts.js';
 import type { OwnRefund } from '../../domain/money-facts.js';
 import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
@@ -19,6 +19,23 @@ const PAY_IF_RESOLVED =
 const NOT_WHILE_STUCK = 'Pay nothing while the step is stuck, or if the service still pays it.';
 
 const STALE = `The payment could not be read, so look for refunds and disputes at the provider before you pay. If you leave the money to one of them, follow it yourself: the order may count it as paid. ${NOT_WHILE_STUCK}`;
+
+export const HELD_WARNING =
+  'The call is held, and the money does not count as refunded yet. The hold of its step says what is still to pay. The resolve takes effect by itself once the provider shows that money.';
+
+/**
+ * An attempt in flight can hold a resolve that would otherwise take effect at once, so both warn of the same money.
+ *
+ * @param refund undefined for the compensation, to which each of the provider's refunds matters.
+ */
+export function heldWarning({ payment, money, input }: OrderRow, refund?: RefundRow): string {
+  const related = providerRefundsOf(payment).filter(
+    ({ refundKey }) => refund === undefined || refundKey === refund.key,
+  );
+  return [HELD_WARNING, paymentWarning(related, money.dispute, input.currency)]
+    .filter(Boolean)
+    .join(' ');
+}
 
 /** @returns the field to add to a resolve's response. */
 export function warningField(

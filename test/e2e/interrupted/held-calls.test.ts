@@ -240,7 +240,10 @@ describe('a stuck call that returns money of an order of 3000', () => {
       const order = await placeWithFault(stack);
       const refund = await order.stickRefund();
       await order.atProvider('dispute', { amount: 300 });
-      await refund.act('resolve');
+      assert.match(
+        String((await refund.act('resolve'))['warning']),
+        /^The call is held.*has taken back \$3\.00/,
+      );
       assert.match(
         await order.statusText(),
         /as paid outside the provider, before you pay the \$7.00/,
@@ -320,6 +323,17 @@ describe('a stuck call that returns money of an order of 3000', () => {
       );
       assert.deepEqual(await order.paid(), [1_000, 2_000]);
       await order.assertAgreed();
+    });
+
+    it('warns of a dispute, although the call is held', async () => {
+      const order = await placeWithFault(stack, SOLD_OUT);
+      await order.atProvider('dispute', { amount: 300 });
+
+      const { warning } = await order.act('resolve');
+
+      assert.match(String(warning), /^The call is held.*has taken back \$3\.00/);
+      await order.act('resolve', { ...OUTSIDE, why: 'bank' });
+      await ended(stack, order.orderId);
     });
 
     for (const [action, body, state, paid] of [

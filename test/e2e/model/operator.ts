@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { HELD_WARNING } from '../../../src/api/orders/hold-rules.js';
+import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.js';
 import { until } from '../../support/until.js';
 import type { Debt, Start, StepView, Subject, View } from './subject.js';
 
@@ -38,7 +38,7 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     const { status, text, json } = await stack.send(url, { token: 'ops-token', body });
     log.push(`${action} ${JSON.stringify(body)}: ${status}`);
     assert.ok([202, 404, 409, 503].includes(status), `The API returned ${status}: ${text}`);
-    if (json['warning'] === HELD_WARNING) held.add(body.why);
+    if (String(json['warning']).startsWith(HELD_WARNING)) held.add(body.why);
     // It has settled a debt that came back. A refund that was settled before can still take actions on its restock.
     const hasSettled =
       json['status'] === 'cancelled' || (body.paidOutside && json['status'] === 'succeeded');

@@ -1,6 +1,6 @@
 /** An operator's retry and resolve, in the form that every release accepts. */
 import assert from 'node:assert/strict';
-import { HELD_WARNING } from '../../../src/api/orders/hold-rules.js';
+import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.js';
 import type { ServiceFault } from '../../support/downstream.js';
 import type { StepDocument } from '../../../src/orders/documents.js';
 import { until } from '../../support/until.js';
@@ -38,7 +38,7 @@ async function act(system: System, { path, step }: Call, action: Action, fields:
     request,
   );
   assert.equal(status, 202, text);
-  return json['warning'] === HELD_WARNING;
+  return String(json['warning']).startsWith(HELD_WARNING);
 }
 
 /** Retries a call that a fault keeps stuck. @returns its audit entries. */
