@@ -18,6 +18,15 @@ def before_call(context, case, kwargs):
     if is_refund and (body.get("items") or body.get("amount") == 0):
         # Only a restock may name units, or move no money.
         body = {**body, "restock": True}
+    if is_refund and body.get("items") and "amount" not in body:
+        # A return of named units states its money.
+        body = {**body, "amount": 0}
+    if isinstance(body, dict) and body.get("inAdditionTo"):
+        # It names refunds from the provider's dashboard, and this stack has none.
+        body = {name: field for name, field in body.items() if name != "inAdditionTo"}
+    if isinstance(body, dict) and body.get("bulk") and body.get("liftHold"):
+        # A bulk retry lifts no hold.
+        body = {**body, "liftHold": False}
     if "/undo/" in case.path and isinstance(body, dict) and "#" in body.get("step", ""):
         # A step must be in the order's plan, and this stack has no ORDER_STEPS.
         body = {**body, "step": "payment"}
