@@ -1,5 +1,10 @@
 /** What the operator of a resolve must know before they pay. */
-import { isLive, dashboardRefundsLike, providerRefundsOf } from '../../domain/money-facts.js';
+import {
+  isLive,
+  dashboardRefundsLike,
+  providerRefundsOf,
+  refundUnder,
+} from '../../domain/money-facts.js';
 import type { OwnRefund } from '../../domain/money-facts.js';
 import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
@@ -29,9 +34,9 @@ export const HELD_WARNING =
  * @param refund undefined for the compensation, to which each of the provider's refunds matters.
  */
 export function heldWarning({ payment, money, input }: OrderRow, refund?: RefundRow): string {
-  const related = providerRefundsOf(payment).filter(
-    ({ refundKey }) => refund === undefined || refundKey === refund.key,
-  );
+  const related = refund
+    ? [refundUnder(refund.key, payment?.view) ?? []].flat()
+    : providerRefundsOf(payment);
   return [HELD_WARNING, paymentWarning(related, money.dispute, input.currency)]
     .filter(Boolean)
     .join(' ');
