@@ -384,6 +384,55 @@ describe('order store', () => {
     }
   });
 
+  for (const [what, write] of Object.entries({
+    'a restore': (order: Order) => orders.restore(anInput(order), anInput(order).record),
+    'a confirmation': (order: Order) => save(order, CONFIRMED),
+    'a cancellation': (order: Order) => save(order, cancelledOutcome('out-of-stock')),
+  })) {
+    it(`does not deadlock when ${what} and a repeated request write the same lost rows`, async () => {
+      const order = anOrder();
+      const saga = anInput(order);
+      const { tenant, scope, keyDigest, requestHash } = saga.record;
+      const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
+      const request = await database.pool.connect();
+      try {
+        // A request writes its record first, and then its row.
+        await request.query('begin');
+        await request.query(
+          `insert into claims (tenant, scope, key_digest, request_hash, resource_id, workflow_id)
+           values ($1, $2, $3, $4, $5, $6)`,
+          [tenant, scope, keyDigest, requestHash, saga.id, saga.workflowId],
+        );
+        const finishRequest = async () => {
+          await until(async () => (await database.pool.query(waiters)).rowCount === 1);
+          await orders.restore(saga, saga.record, request);
+          await request.query('commit');
+        };
+
+        await Promise.all([write(order), finishRequest()]);
+      } finally {
+        request.release(true);
+      }
+
+      assert.deepEqual((await orders.read('demo', order.orderId))?.input, order);
+      assert.equal(
+        (await recordOf(order)).status,
+        what === 'a restore' ? 'processing' : 'completed',
+      );
+    });
+  }
+
+  it('leaves no lasting record for a purged key whose order rejects another outcome', async () => {
+    const order = await accepted();
+    await save(order, cancelledOutcome('out-of-stock'), 0);
+    await orders.records.purge(1_000);
+
+    assert.equal((await save(order, CONFIRMED)).decision, 'undo');
+    await orders.records.purge(1_000);
+
+    assert.equal((await orders.read('demo', order.orderId))?.record, undefined);
+  });
+
   it('hides an order from other tenants', async () => {
     const order = await accepted();
 

@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { Queryable } from '../../util/queryable.js';
-import type { RecordRef, SagaStatus } from '../common/index.js';
+import type { RecordRef, SagaRef, SagaStatus } from '../common/index.js';
 import { batchedRead } from './batched-read.js';
 import { inTransaction } from './borrow.js';
 import { Overloaded } from './errors.js';
@@ -229,7 +229,15 @@ function toState(row: RecordRow, { requestHash, workflowId }: KeyedRequest): Rec
   return { kind: 'completed', ...resource, response: { status, headers, body } };
 }
 
-const keyOf = ({ tenant, scope, keyDigest }: KeyedRequest): unknown[] => [tenant, scope, keyDigest];
+const keyOf = ({ tenant, scope, keyDigest }: RecordRef): unknown[] => [tenant, scope, keyDigest];
+
+/** The parameters that write a saga's lost record again. Its raw key is not known any more. */
+export const recordValuesOf = ({ id, workflowId }: SagaRef, record: RecordRef): unknown[] => [
+  ...keyOf(record),
+  record.requestHash,
+  id,
+  workflowId,
+];
 
 const valuesOf = (request: KeyedRequest, resourceId: string): unknown[] => [
   ...keyOf(request),

@@ -18,6 +18,7 @@ import { resolvedIn } from './derived-state.js';
 import type { Report } from './derived-state.js';
 import { announceOutcome, announceProgress } from './outcome-feed.js';
 import { prepared } from './prepared.js';
+import { recordValuesOf } from './records.js';
 import type { StoredResponse } from './records.js';
 import type { Results } from './results.js';
 import type { Statements } from './statements.js';
@@ -165,10 +166,14 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     return changed;
   }
 
-  /** Stores a commit. That takes one statement and no lock, unless a result or `onCommit` needs a transaction. */
+  /** Stores a commit. That takes one statement, unless a result, `onCommit` or a lost record needs a transaction. */
   async function commit(saga: SagaInstance<Input>, write: OutcomeWrite, result: unknown) {
-    if (result === undefined && write.onCommit === undefined) return end(pool, saga, write);
-    await results.prepare();
+    if (result === undefined && write.onCommit === undefined) {
+      const ended = await end(pool, saga, write);
+      if (ended.row !== undefined) return ended;
+    } else {
+      await results.prepare();
+    }
     return inTransaction(pool, async (tx) => {
       // The row's earlier state tells who is first. Its `updated_at` may be rounded, or set by a trigger.
       const before = await lockBoth(tx, saga, write.record);
@@ -182,13 +187,9 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     });
   }
 
-  /** The record is locked before the row, as everywhere else. */
-  async function lockBoth(
-    tx: pg.ClientBase,
-    saga: SagaInstance<Input>,
-    { tenant, scope, keyDigest }: RecordRef,
-  ) {
-    await tx.query(prepared(sql.lockRecord, [tenant, scope, keyDigest]));
+  /** The record is locked before the row, as everywhere else. Each is written again if it is lost. */
+  async function lockBoth(tx: pg.ClientBase, saga: SagaInstance<Input>, record: RecordRef) {
+    await tx.query(prepared(sql.insertOrLockRecord, recordValuesOf(saga, record)));
     return writer.lock(tx, saga, valuesOf(saga));
   }
 

@@ -47,14 +47,20 @@ export function statementsFor(table: SagaTable<unknown>) {
     order by coalesce(checked_at, updated_at)
     limit ${limit} for update skip locked`;
 
+  /**
+   * Runs with the idempotency record's CTE `claim`. It checks for the row first, because "on conflict" would wait
+   * for `saveOutcome`, which holds the row and may be waiting for the record.
+   */
+  const insert = (first: number): string => `${insertRow(first)}
+    where exists (select from claim) and not exists (select from ${name} where ${id} = $${first + 1})
+    on conflict (${id}) do nothing`;
+
+  const insertRecord = (expiresAt: string): string => `
+    insert into ${records} (tenant, scope, key_digest, request_hash, resource_id, workflow_id, expires_at)
+    values ($1, $2, $3, $4, $5, $6, ${expiresAt})`;
+
   return {
-    /**
-     * Runs with the idempotency record's CTE `claim`. It checks for the row first, because "on conflict" would wait
-     * for `saveOutcome`, which holds the row and may be waiting for the record.
-     */
-    insert: (first: number): string => `${insertRow(first)}
-      where exists (select from claim) and not exists (select from ${name} where ${id} = $${first + 1})
-      on conflict (${id}) do nothing`,
+    insert,
 
     deleteOthers: (first: number): string => `
       delete from ${name} where tenant = $${first} and workflow_id = $${first + 1}
@@ -71,7 +77,18 @@ export function statementsFor(table: SagaTable<unknown>) {
       on conflict (${id}) do update set updated_at = o.updated_at where ${isOwnRow}
       returning ${STATE}`,
 
-    lockRecord: `select from ${records} where tenant = $1 and scope = $2 and key_digest = $3 for update`,
+    /**
+     * Writes a lost record again, or else only locks it. A new one has expired, so the purge deletes it unless it is
+     * completed.
+     */
+    insertOrLockRecord: `${insertRecord('now()')}
+      on conflict (tenant, scope, key_digest) do update set status = excluded.status where false`,
+
+    /** Writes a lost record and a lost row again. The count makes Postgres write the record first. */
+    restore: `
+      with restored as (${insertRecord('null')} on conflict do nothing returning 1),
+      claim as (select where (select count(*) from restored) >= 0)
+      ${insert(7)}`,
 
     writeState: `
       update ${name} set steps = $3, status = $4, decision = $5, reason = $6, undone_by = coalesce($7, undone_by),
@@ -106,7 +123,7 @@ export function statementsFor(table: SagaTable<unknown>) {
      *
      * A saga whose key replays another saga's response is not kept, because its client would never see it. That
      * happens if a slow request hands the key back to an old saga just as Temporal forgets it. The record is locked
-     * first, as everywhere else.
+     * first, as everywhere else. A lost record cannot be locked, so without one this writes and returns nothing.
      *
      * - The saga: $1 tenant, $2 id, $3 workflow ID, $4 columns.
      * - Its outcome: $5 steps, $6 reason, $7 status.
@@ -130,7 +147,7 @@ export function statementsFor(table: SagaTable<unknown>) {
           status: `case when wanted.key_is_taken then 'compensating' else $7 end`,
           decision: `case when wanted.key_is_taken then 'undo' else wanted.choice end`,
           reason: 'case when wanted.key_is_taken then $16 else $6 end',
-        })} cross join wanted
+        })} cross join wanted where exists (select from claim)
         on conflict (${id}) do update set (decision, reason, status, steps, updated_at) = (
           select
             case when is_cancelled then 'undo' else coalesce(o.decision, excluded.decision) end,
@@ -148,18 +165,12 @@ export function statementsFor(table: SagaTable<unknown>) {
         returning o.decision, o.reason, o.steps, o.created_at, o.updated_at = now() as ends
       ),
       saved as (
-        insert into ${records} as c (tenant, scope, key_digest, request_hash, resource_id, workflow_id, status,
-          answer_status, answer_headers, answer_body, completed_at, expires_at)
-        select $1, $8, $9, $10, $2, $3, 'completed', $11::integer, $12::jsonb, $13, now(),
-          now() + make_interval(secs => $14::integer)
-        from ended, wanted where ended.decision = wanted.choice
-        on conflict (tenant, scope, key_digest) do update set
-          request_hash = excluded.request_hash, resource_id = excluded.resource_id,
-          workflow_id = excluded.workflow_id, status = excluded.status,
-          answer_status = excluded.answer_status, answer_headers = excluded.answer_headers,
-          answer_body = excluded.answer_body, completed_at = excluded.completed_at,
-          expires_at = excluded.expires_at
-        where c.status = 'processing'
+        update ${records} c set request_hash = $10, resource_id = $2, workflow_id = $3, status = 'completed',
+          answer_status = $11::integer, answer_headers = $12::jsonb, answer_body = $13, completed_at = now(),
+          expires_at = now() + make_interval(secs => $14::integer)
+        from ended, wanted
+        where c.tenant = $1 and c.scope = $8 and c.key_digest = $9
+          and c.status = 'processing' and ended.decision = wanted.choice
         returning c.resource_id
       ),
       unused as (

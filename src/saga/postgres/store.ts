@@ -6,7 +6,7 @@ import { createLeases } from './leases.js';
 import { listQuery, retentionStatements } from './lists.js';
 import type { ListOptions } from './lists.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
-import { createRecords } from './records.js';
+import { createRecords, recordValuesOf } from './records.js';
 import { createResults } from './results.js';
 import type { OnUnreadable, OpenSaga, SagaStore } from './saga-store.js';
 import { createStateWrites } from './state-writes.js';
@@ -133,13 +133,7 @@ export function sagaStore<Input>(
     },
 
     async restore(saga, record, db = pool) {
-      await db.query(
-        `with restored as (
-           insert into ${records} (tenant, resource_id, workflow_id, scope, key_digest, request_hash)
-           values ($1, $2, $3, $5, $6, $7) on conflict do nothing
-         ), claim as (select 1) ${sql.insert(1)}`,
-        [...valuesOf(saga), record.scope, record.keyDigest, record.requestHash],
-      );
+      await db.query(sql.restore, [...recordValuesOf(saga, record), ...valuesOf(saga)]);
     },
 
     async deleteUnused(tenant, id) {
