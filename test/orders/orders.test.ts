@@ -422,13 +422,12 @@ describe('order store', () => {
     });
   }
 
-  it('leaves no lasting record for a purged key whose order rejects another outcome', async () => {
+  it('leaves no record for a purged key whose order rejects another outcome', async () => {
     const order = await accepted();
     await save(order, cancelledOutcome('out-of-stock'), 0);
     await orders.records.purge(1_000);
 
     assert.equal((await save(order, CONFIRMED)).decision, 'undo');
-    await orders.records.purge(1_000);
 
     assert.equal((await orders.read('demo', order.orderId))?.record, undefined);
   });

@@ -229,7 +229,11 @@ function toState(row: RecordRow, { requestHash, workflowId }: KeyedRequest): Rec
   return { kind: 'completed', ...resource, response: { status, headers, body } };
 }
 
-const keyOf = ({ tenant, scope, keyDigest }: RecordRef): unknown[] => [tenant, scope, keyDigest];
+export const keyOf = ({ tenant, scope, keyDigest }: RecordRef): unknown[] => [
+  tenant,
+  scope,
+  keyDigest,
+];
 
 /** The parameters that write a saga's lost record again. Its raw key is not known any more. */
 export const recordValuesOf = ({ id, workflowId }: SagaRef, record: RecordRef): unknown[] => [

@@ -15,10 +15,10 @@ import { inTransaction } from './borrow.js';
 import { createCalls } from './calls.js';
 import type { Ref } from './calls.js';
 import { resolvedIn } from './derived-state.js';
-import type { Report } from './derived-state.js';
+import type { Report, RowState } from './derived-state.js';
 import { announceOutcome, announceProgress } from './outcome-feed.js';
 import { prepared } from './prepared.js';
-import { recordValuesOf } from './records.js';
+import { keyOf, recordValuesOf } from './records.js';
 import type { StoredResponse } from './records.js';
 import type { Results } from './results.js';
 import type { Statements } from './statements.js';
@@ -174,9 +174,8 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     } else {
       await results.prepare();
     }
-    return inTransaction(pool, async (tx) => {
-      // The row's earlier state tells who is first. Its `updated_at` may be rounded, or set by a trigger.
-      const before = await lockBoth(tx, saga, write.record);
+    // The row's earlier state tells who is first. Its `updated_at` may be rounded, or set by a trigger.
+    return withBothLocked(saga, write.record, async (tx, before) => {
       const { row } = await end(tx, saga, write);
       if (row?.decision !== 'keep') return { row, write };
       const ended = { row: { ...row, ends: before?.decision === null }, write };
@@ -187,17 +186,28 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
     });
   }
 
-  /** The record is locked before the row, as everywhere else. Each is written again if it is lost. */
-  async function lockBoth(tx: pg.ClientBase, saga: SagaInstance<Input>, record: RecordRef) {
-    await tx.query(prepared(sql.insertOrLockRecord, recordValuesOf(saga, record)));
-    return writer.lock(tx, saga, valuesOf(saga));
+  /**
+   * Runs a transaction that locks the record before the row, as everywhere else. Only an insert can lock a lost record.
+   * It stays only if the work completes it.
+   */
+  function withBothLocked<T>(
+    saga: SagaInstance<Input>,
+    record: RecordRef,
+    work: (tx: pg.ClientBase, row: RowState | undefined) => Promise<T>,
+  ): Promise<T> {
+    return inTransaction(pool, async (tx) => {
+      const lock = prepared(sql.insertOrLockRecord, recordValuesOf(saga, record));
+      const wasLost = (await tx.query(lock)).rowCount === 1;
+      const result = await work(tx, await writer.lock(tx, saga, valuesOf(saga)));
+      if (wasLost) await tx.query(sql.deleteUnfinishedRecord, keyOf(record));
+      return result;
+    });
   }
 
   /** Ends a compensated or forward-only saga. @returns undefined if a resolved call is in flight. */
   async function endAfterCalls(saga: SagaInstance<Input>, write: OutcomeWrite) {
     const report: Report = { ...write.report, steps: write.steps, isEnding: true };
-    return inTransaction(pool, async (tx) => {
-      const row = await lockBoth(tx, saga, write.record);
+    return withBothLocked(saga, write.record, async (tx, row) => {
       const steps = await writer.stepsWith(tx, saga, row, report);
       const isInFlight =
         row && !isFinal(row.status) && steps.some((step) => step[field] === 'stuck');

@@ -55,9 +55,9 @@ export function statementsFor(table: SagaTable<unknown>) {
     where exists (select from claim) and not exists (select from ${name} where ${id} = $${first + 1})
     on conflict (${id}) do nothing`;
 
-  const insertRecord = (expiresAt: string): string => `
-    insert into ${records} (tenant, scope, key_digest, request_hash, resource_id, workflow_id, expires_at)
-    values ($1, $2, $3, $4, $5, $6, ${expiresAt})`;
+  const insertRecord = `
+    insert into ${records} (tenant, scope, key_digest, request_hash, resource_id, workflow_id)
+    values ($1, $2, $3, $4, $5, $6)`;
 
   return {
     insert,
@@ -77,16 +77,16 @@ export function statementsFor(table: SagaTable<unknown>) {
       on conflict (${id}) do update set updated_at = o.updated_at where ${isOwnRow}
       returning ${STATE}`,
 
-    /**
-     * Writes a lost record again, or else only locks it. A new one has expired, so the purge deletes it unless it is
-     * completed.
-     */
-    insertOrLockRecord: `${insertRecord('now()')}
+    /** Writes a lost record again, or else only locks it and reports no row. */
+    insertOrLockRecord: `${insertRecord}
       on conflict (tenant, scope, key_digest) do update set status = excluded.status where false`,
+
+    deleteUnfinishedRecord: `
+      delete from ${records} where tenant = $1 and scope = $2 and key_digest = $3 and status = 'processing'`,
 
     /** Writes a lost record and a lost row again. The count makes Postgres write the record first. */
     restore: `
-      with restored as (${insertRecord('null')} on conflict do nothing returning 1),
+      with restored as (${insertRecord} on conflict do nothing returning 1),
       claim as (select where (select count(*) from restored) >= 0)
       ${insert(7)}`,
 
@@ -165,12 +165,18 @@ export function statementsFor(table: SagaTable<unknown>) {
         returning o.decision, o.reason, o.steps, o.created_at, o.updated_at = now() as ends
       ),
       saved as (
-        update ${records} c set request_hash = $10, resource_id = $2, workflow_id = $3, status = 'completed',
-          answer_status = $11::integer, answer_headers = $12::jsonb, answer_body = $13, completed_at = now(),
-          expires_at = now() + make_interval(secs => $14::integer)
-        from ended, wanted
-        where c.tenant = $1 and c.scope = $8 and c.key_digest = $9
-          and c.status = 'processing' and ended.decision = wanted.choice
+        insert into ${records} as c (tenant, scope, key_digest, request_hash, resource_id, workflow_id, status,
+          answer_status, answer_headers, answer_body, completed_at, expires_at)
+        select $1, $8, $9, $10, $2, $3, 'completed', $11::integer, $12::jsonb, $13, now(),
+          now() + make_interval(secs => $14::integer)
+        from ended, wanted where ended.decision = wanted.choice
+        on conflict (tenant, scope, key_digest) do update set
+          request_hash = excluded.request_hash, resource_id = excluded.resource_id,
+          workflow_id = excluded.workflow_id, status = excluded.status,
+          answer_status = excluded.answer_status, answer_headers = excluded.answer_headers,
+          answer_body = excluded.answer_body, completed_at = excluded.completed_at,
+          expires_at = excluded.expires_at
+        where c.status = 'processing'
         returning c.resource_id
       ),
       unused as (
