@@ -8,6 +8,7 @@ import type { Stock } from '../../src/services/inventory/stock.js';
 import { startService } from '../services/service-harness.js';
 import type { ServiceUnderTest } from '../services/service-harness.js';
 import { startServer } from '../support/local-server.js';
+import { lockWaiters } from '../support/postgres.js';
 import { until } from '../support/until.js';
 import { command, jsonOf } from './command.js';
 
@@ -508,8 +509,7 @@ describe('order-saga stock, with counts and files,', () => {
       stock('set', 'A', '4', '--available'),
       load('sku,available\nB,10'),
     ]);
-    const waiting = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
-    await until(async () => (await inventory.pool.query(waiting)).rowCount === 2);
+    await until(async () => (await lockWaiters(inventory.pool)) === 2);
 
     await order.query('commit');
     order.release();

@@ -13,7 +13,7 @@ import {
 import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, anOrder, LIMITS, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
-import { createDatabase, openPool } from '../support/postgres.js';
+import { createDatabase, lockWaiters, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { until } from '../support/until.js';
 
@@ -393,7 +393,6 @@ describe('order store', () => {
       const order = anOrder();
       const saga = anInput(order);
       const { tenant, scope, keyDigest, requestHash } = saga.record;
-      const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
       const request = await database.pool.connect();
       try {
         // A request writes its record first, and then its row.
@@ -404,7 +403,7 @@ describe('order store', () => {
           [tenant, scope, keyDigest, requestHash, saga.id, saga.workflowId],
         );
         const finishRequest = async () => {
-          await until(async () => (await database.pool.query(waiters)).rowCount === 1);
+          await until(async () => (await lockWaiters(database.pool)) === 1);
           await orders.restore(saga, saga.record, request);
           await request.query('commit');
         };

@@ -16,7 +16,7 @@ import { digestOf } from '../../src/saga/client/index.js';
 import type { Queryable } from '../../src/util/queryable.js';
 import { startServer } from '../support/local-server.js';
 import { anOrder, boundRefunds } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
+import { createDatabase, lockWaiters } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { sharedTemporal } from '../support/temporal.js';
 import { until } from '../support/until.js';
@@ -234,7 +234,6 @@ describe('the guards of a refund of an order of 1000', () => {
        values ($1, 'demo', $1, 1000, 'JPY', '[]', 'pm_ok', 'confirmed', 'keep')`,
       [order.id],
     );
-    const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
     const [first, second] = [await database.pool.connect(), await database.pool.connect()];
     try {
       await first.query('begin');
@@ -243,7 +242,7 @@ describe('the guards of a refund of an order of 1000', () => {
 
       let hasRead = false;
       const reading = store.lockOfOrder(second, 'demo', order.id).finally(() => (hasRead = true));
-      await until(async () => hasRead || (await database.pool.query(waiters)).rowCount === 1);
+      await until(async () => hasRead || (await lockWaiters(database.pool)) === 1);
       await first.query('commit');
 
       assert.deepEqual(

@@ -130,3 +130,11 @@ async function startServer(): Promise<Server> {
     },
   };
 }
+
+/** How many sessions of the pool's database wait for a lock. */
+export async function lockWaiters(pool: pg.Pool): Promise<number> {
+  const { rows } = await pool.query(
+    `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`,
+  );
+  return rows.length;
+}

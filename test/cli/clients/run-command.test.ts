@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { createClientStore } from '../../../src/platform/client-store.js';
 import type { ClientStore } from '../../../src/platform/client-store.js';
 import { digestOfToken } from '../../../src/platform/tokens.js';
-import { createDatabase } from '../../support/postgres.js';
+import { createDatabase, lockWaiters } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';
 import { until } from '../../support/until.js';
 import { command } from '../command.js';
@@ -214,12 +214,7 @@ describe('order-saga clients', () => {
         begin perform pg_advisory_xact_lock_shared(${lock}); return new; end $$;
       create trigger wait before insert on client_tokens for each row execute function wait()`);
     const holder = await pool.connect();
-    const areWaiting = async (count: number): Promise<boolean> => {
-      const { rowCount } = await pool.query(
-        `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`,
-      );
-      return rowCount === count;
-    };
+    const areWaiting = async (count: number) => (await lockWaiters(pool)) === count;
     try {
       await holder.query(`select pg_advisory_lock(${lock})`);
       const running = [run(...first)];

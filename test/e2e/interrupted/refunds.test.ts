@@ -4,6 +4,7 @@ import type { RefundDocument } from '../../../src/orders/documents.js';
 import { loseWorkflow } from '../../support/background.js';
 import { heal } from '../../support/heal.js';
 import { held } from '../../support/money.js';
+import { lockWaiters } from '../../support/postgres.js';
 import { loseRows } from '../../support/records.js';
 import { resetToStart } from '../../support/reset.js';
 import { shortTimeoutStack } from '../../support/stack.js';
@@ -115,7 +116,6 @@ describe('guarantee: a refund happens once', () => {
   });
 
   it('refunds the new remainder if another refund gets the lock first', async () => {
-    const waiters = `select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'`;
     const responses: Promise<WireResponse>[] = [];
     const holder = await stack.ordersPool.connect();
     try {
@@ -123,9 +123,7 @@ describe('guarantee: a refund happens once', () => {
       await holder.query('select from orders where order_id = $1 for no key update', [orderId]);
       for (const body of [{ amount: 300 }, {}]) {
         responses.push(refund(body));
-        await until(
-          async () => (await stack.ordersPool.query(waiters)).rowCount === responses.length,
-        );
+        await until(async () => (await lockWaiters(stack.ordersPool)) === responses.length);
       }
     } finally {
       await holder.query('rollback');
