@@ -124,6 +124,7 @@ export function statementsFor(table: SagaTable<unknown>) {
      * A saga whose key replays another saga's response is not kept, because its client would never see it. That
      * happens if a slow request hands the key back to an old saga just as Temporal forgets it. The record is locked
      * first, as everywhere else. A lost record cannot be locked, so without one this writes and returns nothing.
+     * So `saved` never inserts. It is an upsert because that uses the primary key, even with stale statistics.
      *
      * - The saga: $1 tenant, $2 id, $3 workflow ID, $4 columns.
      * - Its outcome: $5 steps, $6 reason, $7 status.
