@@ -23,10 +23,11 @@ const LAYERS = {
   'saga/http': ['saga/common', 'saga/postgres', 'saga/client'],
   'saga/worker': ['saga/common', 'saga/postgres', 'saga/client'],
   'saga/testing': ['saga/common', 'saga/participant', 'saga/worker'],
+  'saga/internal': ['saga/common', 'saga/postgres', 'saga/client'],
   domain: ['saga/model'],
-  platform: ['saga/model', 'saga/postgres', 'saga/client', 'domain'],
-  services: ['saga/postgres', 'saga/participant', 'domain', 'platform'],
-  pacing: ['saga/model', 'domain', 'platform'],
+  platform: ['saga/model', 'saga/postgres', 'saga/internal', 'domain'],
+  services: ['saga/postgres', 'saga/participant', 'saga/internal/index.ts', 'domain', 'platform'],
+  pacing: ['saga/model', 'saga/internal', 'domain', 'platform'],
   activities: ['saga/model', 'domain', 'platform', 'pacing'],
   workflows: ['saga/model', 'saga/workflow', 'domain', 'activities'],
   orders: ['saga', 'domain', 'platform', ...SAGAS],
@@ -50,7 +51,8 @@ const LAYERS = {
   ],
 };
 
-const EXPORTED = ENTRY_POINTS.map((name) => `saga/${name}`);
+const PUBLISHED = ENTRY_POINTS.map((name) => `saga/${name}/index.ts`);
+const FOR_THE_APP = [...PUBLISHED, 'saga/internal/index.ts', 'saga/internal/temporal.ts'];
 
 /** In `allowed`, `saga` stands for all of the library's entry points. */
 const zoneOf = (folder, allowed) => ({
@@ -58,10 +60,10 @@ const zoneOf = (folder, allowed) => ({
   from: 'src',
   except: [...new Set([folder, 'util', ...allowed])].flatMap((name) =>
     !folder.startsWith('saga') && name.startsWith('saga')
-      ? EXPORTED.filter((part) => part.startsWith(name)).map((part) => `${part}/index.ts`)
+      ? FOR_THE_APP.filter((file) => file.startsWith(name))
       : name,
   ),
-  message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. The app may use only the library's exported entry points. See LAYERS in eslint.config.js.`,
+  message: `src/${folder} may import only: ${allowed.join(', ') || 'itself'}. The app may use only the library's entry points. See LAYERS in eslint.config.js.`,
 });
 
 const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
@@ -70,7 +72,7 @@ const ZONES = [
   ...Object.entries(LAYERS).map(([folder, allowed]) => zoneOf(folder, allowed)),
   {
     target: 'src/saga',
-    from: EXPORTED.map((folder) => `src/${folder}/index.ts`),
+    from: PUBLISHED.map((file) => `src/${file}`),
     message: "An entry point is for the package's users. Import the file that defines the name.",
   },
   ...EXAMPLE_PROJECTS.map((target) => ({

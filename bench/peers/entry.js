@@ -7,7 +7,8 @@
 import Fastify from 'fastify';
 import { v7 as uuidv7 } from 'uuid';
 import { responseOf } from '../../dist/orders/responses.js';
-import { fingerprint, workflowIdFor } from '../../dist/saga/client/index.js';
+import { fingerprint } from '../../dist/saga/client/start/fingerprint.js';
+import { workflowIdFor } from '../../dist/saga/internal/index.js';
 
 const SCOPE = 'POST:/orders';
 

@@ -8,7 +8,7 @@
 import { hostname } from 'node:os';
 import { configOfProcess, processEnvironment } from '../../dist/platform/config.js';
 import { connectTemporal, temporalConfig } from '../../dist/platform/temporal/connect.js';
-import { withinTimeLimit } from '../../dist/saga/client/index.js';
+import { withinTimeLimit } from '../../dist/saga/internal/temporal.js';
 
 const CALL_TIMEOUT_MS = 5_000;
 

@@ -1,5 +1,5 @@
 import type { Order } from '../domain/order.js';
-import type { SagaInstance } from '../saga/model/index.js';
+import type { SagaInstance } from '../saga/internal/index.js';
 import { DEFAULT_PLAN } from './store/plan.js';
 
 /** Reads a workflow input of version 1, which histories still have. That of a repair names the order's workflow. */

@@ -6,7 +6,7 @@ import type { Money, OtherRefund } from '../domain/order-money.js';
 import type { ReportedRefund } from '../domain/payment-contract.js';
 import type { Refund } from '../domain/refund.js';
 import { whyOwedAgain } from '../domain/resolve-covers.js';
-import { digestOf } from '../saga/client/index.js';
+import { digestOf } from '../saga/internal/index.js';
 import { pendingSteps, withNotes } from '../saga/model/index.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.js';

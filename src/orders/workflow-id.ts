@@ -1,4 +1,4 @@
-import { workflowIdFor } from '../saga/client/index.js';
+import { workflowIdFor } from '../saga/internal/index.js';
 
 export const ORDER_WORKFLOW_PREFIX = 'order-';
 

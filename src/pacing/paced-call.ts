@@ -22,7 +22,8 @@ import type { Service } from '../platform/config.js';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
 import type { ServiceResponse } from '../platform/downstream/response.js';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
-import type { Overflow, StepAttempt } from '../saga/model/index.js';
+import type { Overflow } from '../saga/internal/index.js';
+import type { StepAttempt } from '../saga/model/index.js';
 import type { PacedCall } from './streaks.js';
 import type { Throttle } from './throttle.js';
 

@@ -2,7 +2,8 @@ import type pg from 'pg';
 import { Problem } from '../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
 import type { Compensated } from '../saga/participant/index.js';
-import { inTransaction, prepared } from '../saga/postgres/index.js';
+import { prepared } from '../saga/internal/index.js';
+import { inTransaction } from '../saga/postgres/index.js';
 import { SERVICE_PROBLEMS } from './problems.js';
 
 export const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];

@@ -3,7 +3,7 @@ import type { TemporalUi } from '../orders/documents.js';
 import { documentOfRefund } from '../orders/refund-documents.js';
 import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.js';
 import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.js';
-import { WORKFLOW_NOTE } from '../saga/model/index.js';
+import { WORKFLOW_NOTE } from '../saga/internal/index.js';
 import type { Limits } from '../saga/model/index.js';
 import type { Columns } from '../saga/postgres/index.js';
 import type { PendingDelivery, Query } from './queue.js';

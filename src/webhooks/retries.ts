@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import pLimit from 'p-limit';
 import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
-import { withinTimeLimit } from '../saga/client/index.js';
+import { withinTimeLimit } from '../saga/internal/temporal.js';
 import type { DeliveryRef, deliverWebhook } from '../workflows/deliver-webhook.js';
 import type { TakenDelivery } from './queue.js';
 

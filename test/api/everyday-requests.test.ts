@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { DEFAULT_MAX_AMOUNT, ORDER_LIMITS } from '../../src/domain/limits.js';
-import { fingerprint } from '../../src/saga/client/index.js';
+import { fingerprint } from '../../src/saga/client/start/fingerprint.js';
 import { createOrderReader } from '../../src/orders/store/orders.js';
 import { LIMITS } from '../support/orders.js';
 import { openPool } from '../support/postgres.js';

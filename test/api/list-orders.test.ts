@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { mintOrderId } from '../../src/domain/order-id.js';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { workflowIdFor } from '../../src/saga/client/index.js';
+import { workflowIdFor } from '../../src/saga/internal/index.js';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import type { ListFilter } from '../../src/orders/store/order-lists.js';
 import { LIMITS } from '../support/orders.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { keyedRequests } from '../../src/orders/metrics.js';
 import { randomUUID } from 'node:crypto';
 import type { TcpProxy } from '../support/tcp-proxy.js';
-import { digestOf } from '../../src/saga/client/index.js';
+import { digestOf } from '../../src/saga/internal/index.js';
 import { builtInSteps } from '../support/added-steps.js';
 import { openPool } from '../support/postgres.js';
 import { proxyTo } from '../support/proxy-to.js';

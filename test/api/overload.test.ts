@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createWaiting } from '../../src/saga/client/start/waiting.js';
-import type { KeyedRequest, OutcomeFeed, Records } from '../../src/saga/postgres/index.js';
+import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
+import type { KeyedRequest, Records } from '../../src/saga/postgres/records.js';
 import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
 import { openPool } from '../support/postgres.js';
 import { startApi } from './stack.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mintOrderId } from '../../src/domain/order-id.js';
-import { digestOf, workflowIdFor } from '../../src/saga/client/index.js';
+import { digestOf, workflowIdFor } from '../../src/saga/internal/index.js';
 import { lookUp } from '../../src/saga/client/temporal/runs.js';
 import type { RecordRef } from '../../src/saga/common/index.js';
 import { failTasks } from '../support/fail-tasks.js';

@@ -12,7 +12,7 @@ import type { OrderRow } from '../../src/orders/store/order-rows.js';
 import { createRefundStore } from '../../src/orders/store/refunds.js';
 import type { RefundStore } from '../../src/orders/store/refunds.js';
 import { createLogger } from '../../src/platform/logger.js';
-import { digestOf } from '../../src/saga/client/index.js';
+import { digestOf } from '../../src/saga/internal/index.js';
 import type { Queryable } from '../../src/util/queryable.js';
 import { startServer } from '../support/local-server.js';
 import { anOrder, boundRefunds } from '../support/orders.js';

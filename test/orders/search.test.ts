@@ -4,7 +4,7 @@ import pg from 'pg';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
 import type { ListFilter, ListPosition } from '../../src/orders/store/order-lists.js';
 import { migrate } from '../../src/platform/postgres/migrate.js';
-import { migratorOf } from '../../src/saga/postgres/index.js';
+import { migratorOf } from '../../src/saga/internal/index.js';
 import { LIMITS } from '../support/orders.js';
 import { createDatabase, openPool } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.js';
-import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/index.js';
+import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/records.js';
 import { ORDERS_TABLE } from '../../src/orders/store/order-rows.js';
 import { createRecords } from '../../src/saga/postgres/records.js';
 import { createOrderChanges } from '../../src/orders/store/order-changes.js';

@@ -10,7 +10,7 @@ import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
 import { callAtPace } from '../../src/pacing/paced-call.js';
 import { subjectsOf } from '../../src/pacing/limit-scope.js';
 import type { Body } from '../../src/platform/downstream/response.js';
-import type { Overflow } from '../../src/saga/model/index.js';
+import type { Overflow } from '../../src/saga/internal/index.js';
 
 const POLLS = 3;
 const STEP_TIMEOUT_MS = 10_000;

@@ -7,7 +7,7 @@ import { Client } from '@temporalio/client';
 import express from 'express';
 import Fastify from 'fastify';
 import { Hono } from 'hono';
-import { TemporalTimeout } from '../../src/saga/client/index.js';
+import { TemporalTimeout } from '../../src/saga/client/temporal/errors.js';
 import { idempotentStart } from '../../src/saga/fastify/index.js';
 import { startTourRig } from '../support/tour-rig.js';
 import type { TourRig } from '../support/tour-rig.js';

@@ -3,7 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
 import { temporaryFolder } from '../support/cleanup.js';
-import { applyMigrations, borrow, migrate, migratorOf } from '../../src/saga/postgres/index.js';
+import { applyMigrations, migratorOf } from '../../src/saga/internal/index.js';
+import { borrow } from '../../src/saga/postgres/borrow.js';
+import { migrate } from '../../src/saga/postgres/index.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 

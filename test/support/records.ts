@@ -4,7 +4,7 @@
  */
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { digestOf } from '../../src/saga/client/index.js';
+import { digestOf } from '../../src/saga/internal/index.js';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
 import { loseWorkflow, untilClosed } from './background.js';
 

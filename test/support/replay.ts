@@ -2,7 +2,7 @@ import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { WorkflowBundleOption } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
-import { OUTDATED_RUN } from '../../src/saga/model/index.js';
+import { OUTDATED_RUN } from '../../src/saga/internal/index.js';
 import { replayFailures } from './replay-server.js';
 import type { ReplayFailure } from './replay-server.js';
 import { expectBug } from './bugs.js';

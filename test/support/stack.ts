@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
 import { freePort } from '../../src/platform/http/free-port.js';
-import { isUnknownToTemporal } from '../../src/saga/client/index.js';
+import { isUnknownToTemporal } from '../../src/saga/client/temporal/errors.js';
 import type { ProcessName } from '../../src/launcher/stack-file.js';
 import { createNamespace } from '../e2e/cluster/namespace.js';
 import { loseWorkflow } from './background.js';

@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { bindSaga, digestOf, reconcileOnce, TemporalTimeout } from '../../src/saga/client/index.js';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
+import { TemporalTimeout } from '../../src/saga/client/temporal/errors.js';
+import { digestOf } from '../../src/saga/internal/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
 import type { StepRecord } from '../../src/saga/common/index.js';
 import { openLibraryServers } from './library-servers.js';

@@ -4,7 +4,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { freePort } from '../../src/platform/http/free-port.js';
 import { createLogger } from '../../src/platform/logger.js';
-import { callsToEnd } from '../../src/saga/client/index.js';
+import { callsToEnd } from '../../src/saga/internal/temporal.js';
 import { createWebhookActivities } from '../../src/webhooks/activities.js';
 import type { Sender } from '../../src/webhooks/attempt.js';
 import { createDeliveries } from '../../src/webhooks/deliveries.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Refunds } from '../../src/orders/bind-refunds.js';
-import { digestOf } from '../../src/saga/client/index.js';
+import { digestOf } from '../../src/saga/internal/index.js';
 import { DONE, endOf, eventsOf, startOrderRuns } from '../support/order-runs.js';
 import type { OrderRuns } from '../support/order-runs.js';
 import { anInput, boundRefunds } from '../support/orders.js';

@@ -3,7 +3,7 @@ import { isOrderId } from '../../domain/order-id.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { PROBES } from '../../platform/http/connections.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import { digestOf } from '../../saga/client/index.js';
+import { digestOf } from '../../saga/internal/index.js';
 import type { Authentication } from './auth.js';
 import { isCardNumber } from './card-data.js';
 

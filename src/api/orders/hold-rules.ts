@@ -6,7 +6,7 @@ import type { HeldResolves, Resolver } from '../../orders/mirror/held-resolves.j
 import type { MoneyCall } from '../../orders/store/held-calls.js';
 import { Problem } from '../../platform/http/problem.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
-import { isRepeat } from '../../saga/postgres/index.js';
+import { isRepeat } from '../../saga/internal/index.js';
 import { within } from '../../util/within.js';
 
 /** An operator's action does not depend on Temporal, so it does not wait long for it. */

@@ -10,7 +10,7 @@ import { moneyStepOf } from '../../orders/store/refund-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import { Problem } from '../../platform/http/problem.js';
 import { isFinal, isSettled } from '../../saga/model/index.js';
-import { targetOf } from '../../saga/postgres/index.js';
+import { targetOf } from '../../saga/internal/index.js';
 import { API_PROBLEMS } from '../problems.js';
 import type { RouteContext } from '../routes/context.js';
 import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.js';

@@ -13,7 +13,7 @@ import {
 } from '../../platform/postgres/startup.js';
 import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
 import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
-import { grpcErrorOf, withinTimeLimit } from '../../saga/client/index.js';
+import { grpcErrorOf, withinTimeLimit } from '../../saga/internal/temporal.js';
 import { remembered } from '../../util/remembered.js';
 import { within } from '../../util/within.js';
 import { component } from '../openapi/components.js';

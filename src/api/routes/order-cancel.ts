@@ -8,7 +8,7 @@ import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { isEngineUnavailable } from '../../saga/client/index.js';
+import { isEngineUnavailable } from '../../saga/internal/temporal.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { REQUEST_HEADERS } from '../openapi/headers.js';

@@ -2,7 +2,7 @@ import { Type } from 'typebox';
 import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
-import { isEngineUnavailable } from '../../saga/client/index.js';
+import { isEngineUnavailable } from '../../saga/internal/temporal.js';
 import { SAGA_STATUSES } from '../../saga/model/index.js';
 import { component } from '../openapi/components.js';
 import { orderResponse } from '../openapi/responses.js';

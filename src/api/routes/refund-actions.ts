@@ -3,7 +3,7 @@ import { isDashboardRefund, providerRefundsOf } from '../../domain/money-facts.j
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import { retryTerms } from '../../orders/store/refund-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
-import { targetOf } from '../../saga/postgres/index.js';
+import { targetOf } from '../../saga/internal/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { jsonResponse } from '../openapi/responses.js';

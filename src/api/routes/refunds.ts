@@ -7,7 +7,7 @@ import { withoutRefund } from '../../orders/store/order-rows.js';
 import type { HttpApp } from '../../platform/http/app.js';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { allowEmptyBody } from '../../platform/http/no-body.js';
-import { digestOf } from '../../saga/client/index.js';
+import { digestOf } from '../../saga/internal/index.js';
 import { wasNull } from '../hooks/clean-requests.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';

@@ -4,7 +4,7 @@ import { DatabaseClient } from '../../platform/postgres/client.js';
 import { schemaRights, schemaVersions } from '../../platform/postgres/migrate.js';
 import type { DatabaseName } from '../../platform/postgres/migrate.js';
 import { cureOf } from '../../platform/postgres/table-rights.js';
-import { isBehindPooler } from '../../saga/postgres/index.js';
+import { isBehindPooler } from '../../saga/internal/index.js';
 import { failingEndpoints } from '../../webhooks/failing-endpoints.js';
 import { queryOf } from '../../webhooks/queue.js';
 import { skewResult, skewOf } from './api-checks.js';

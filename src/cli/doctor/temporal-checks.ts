@@ -7,7 +7,7 @@ import {
   missingSearchAttributes,
   registerCommand,
 } from '../../platform/temporal/search-attributes.js';
-import { withinTimeLimit } from '../../saga/client/index.js';
+import { withinTimeLimit } from '../../saga/internal/temporal.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
 import { versionResult } from './versions.js';

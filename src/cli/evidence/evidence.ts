@@ -7,7 +7,7 @@ import type { RecordEvidence } from '../../orders/store/order-evidence.js';
 import type { OrderRow } from '../../orders/store/order-rows.js';
 import type { RefundRow } from '../../orders/store/refund-rows.js';
 import type { Service } from '../../platform/config.js';
-import { withinTimeLimit } from '../../saga/client/index.js';
+import { withinTimeLimit } from '../../saga/internal/temporal.js';
 import { CALL_TIMEOUT_MS, callForJson } from '../service-json.js';
 
 /** What Temporal knows of a workflow. */

@@ -10,7 +10,7 @@ import { limitsOf, required } from '../../platform/config.js';
 import { commandPool } from '../../platform/postgres/pool.js';
 import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.js';
 import { digestOfToken } from '../../platform/tokens.js';
-import { digestOf } from '../../saga/client/index.js';
+import { digestOf } from '../../saga/internal/index.js';
 import { repairWorkflowId } from '../../saga/model/index.js';
 import { credentialOf } from '../deployment.js';
 import type { Deployment } from '../deployment.js';

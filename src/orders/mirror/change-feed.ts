@@ -3,7 +3,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import { isOrderId } from '../../domain/order-id.js';
 import type { Service } from '../../platform/config.js';
 import { readChanges } from '../../platform/downstream/charges.js';
-import type { Leases } from '../../saga/postgres/index.js';
+import type { Leases } from '../../saga/internal/index.js';
 import { keepDoing } from '../../util/keep-doing.js';
 import type { DueRead, PaymentStore } from '../store/payments.js';
 import type { PaymentUpdates } from './payment-updates.js';

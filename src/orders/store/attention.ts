@@ -1,13 +1,8 @@
 /** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
 import pg from 'pg';
 import type { Attention } from '../../domain/attention.js';
-import {
-  ATTEMPT_OVERHEAD_MS,
-  isFinal,
-  stepOf,
-  waitDeadlineMs,
-  WORKFLOW_NOTE,
-} from '../../saga/model/index.js';
+import { WORKFLOW_NOTE } from '../../saga/internal/index.js';
+import { ATTEMPT_OVERHEAD_MS, isFinal, stepOf, waitDeadlineMs } from '../../saga/model/index.js';
 import type { Limits, SagaDefinition } from '../../saga/model/index.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';

@@ -13,7 +13,7 @@ import { returnedRefundsIn } from '../../domain/returned-refunds.js';
 import { unpaidResolvesOf } from '../../domain/unpaid-resolves.js';
 import { amountColumns, amountOf } from '../../platform/amount-columns.js';
 import type { Limits } from '../../saga/model/index.js';
-import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
+import { columnsOf, toSagaRow } from '../../saga/internal/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { attentionList, attentionOfOrder, orderWaitMs } from './attention.js';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.js';

@@ -1,7 +1,7 @@
 import type pg from 'pg';
 import type { Attention } from '../../domain/attention.js';
 import type { Limits, SagaStatus } from '../../saga/model/index.js';
-import { prepared } from '../../saga/postgres/index.js';
+import { prepared } from '../../saga/internal/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import {
   attentionCases,

@@ -4,7 +4,7 @@ import type { PaymentRecord } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
 import type { PartialCapture } from '../../domain/partial-capture.js';
 import type { Limits } from '../../saga/model/index.js';
-import { prepared } from '../../saga/postgres/index.js';
+import { prepared } from '../../saga/internal/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
 import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';

@@ -5,7 +5,7 @@ import type { ReportedRefund } from '../../domain/payment-contract.js';
 import type { Refund, RefundStatus } from '../../domain/refund.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
-import { columnsOf, toSagaRow } from '../../saga/postgres/index.js';
+import { columnsOf, toSagaRow } from '../../saga/internal/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { column, derived, mappingOf, optional, required } from './columns.js';

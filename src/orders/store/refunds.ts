@@ -1,6 +1,6 @@
 import type pg from 'pg';
 import type { SettledRefund } from '../../domain/money-facts.js';
-import { prepared } from '../../saga/postgres/index.js';
+import { prepared } from '../../saga/internal/index.js';
 import type { Columns } from '../../saga/postgres/index.js';
 import type { Queryable } from '../../util/queryable.js';
 import { holdOf } from './held-calls.js';

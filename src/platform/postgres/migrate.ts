@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import { applyMigrations, migratorOf } from '../../saga/postgres/index.js';
-import type { Migrations } from '../../saga/postgres/index.js';
+import { applyMigrations, migratorOf } from '../../saga/internal/index.js';
+import type { Migrations } from '../../saga/internal/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 import { DatabaseClient } from './client.js';
 import { requireNoOlderProcess } from './older-processes.js';

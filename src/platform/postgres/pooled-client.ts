@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { isBehindPooler, statementName } from '../../saga/postgres/index.js';
+import { isBehindPooler, statementName } from '../../saga/internal/index.js';
 import { DatabaseClient } from './client.js';
 
 /** All of our statements touch a handful of rows. A longer wait means a lock or a failing disk. */

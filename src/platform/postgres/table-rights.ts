@@ -3,8 +3,8 @@
  * it. The owner of a schema's first table stands for the app's role.
  */
 import type pg from 'pg';
-import { migratorOf } from '../../saga/postgres/index.js';
-import type { Migrations } from '../../saga/postgres/index.js';
+import { migratorOf } from '../../saga/internal/index.js';
+import type { Migrations } from '../../saga/internal/index.js';
 import { reasonOf } from '../../util/reason-of.js';
 
 export interface MissingRights {

@@ -3,7 +3,7 @@ import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
-import { callsToEnd } from '../../saga/client/index.js';
+import { callsToEnd } from '../../saga/internal/temporal.js';
 import type { Environment } from '../config.js';
 import { ORDERS } from '../settings/orders.js';
 import { TEMPORAL, TEMPORAL_SWITCHES } from '../settings/servers.js';

@@ -1,5 +1,5 @@
 /** Finds the bugs in workflow and activity code among the SDK's warnings, which look like those of an outage. */
-import { OUTDATED_RUN } from '../../saga/model/index.js';
+import { OUTDATED_RUN } from '../../saga/internal/index.js';
 import { headlineOf, isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.js';
 
 export interface Bug {

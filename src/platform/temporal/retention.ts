@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import { Gauge } from 'prom-client';
-import { withinTimeLimit } from '../../saga/client/index.js';
+import { withinTimeLimit } from '../../saga/internal/temporal.js';
 import { keepDoing } from '../../util/keep-doing.js';
 import { registry } from '../metrics/registry.js';
 

@@ -4,7 +4,7 @@ import type { ConnectionLike } from '@temporalio/client';
 import proto from '@temporalio/proto';
 import type { FastifyBaseLogger } from 'fastify';
 import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.js';
-import { withinTimeLimit } from '../../saga/client/index.js';
+import { withinTimeLimit } from '../../saga/internal/temporal.js';
 
 /** The server rejects a workflow start that has an unregistered search attribute. */
 export const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE] as const;

@@ -2,7 +2,8 @@
 import type pg from 'pg';
 import { withoutUnits } from '../../domain/items.js';
 import { Problem } from '../../platform/http/problem.js';
-import { inTransaction, prepared } from '../../saga/postgres/index.js';
+import { prepared } from '../../saga/internal/index.js';
+import { inTransaction } from '../../saga/postgres/index.js';
 import { takeKey } from '../compensate.js';
 import { SERVICE_PROBLEMS } from '../problems.js';
 import { INVENTORY_PROBLEMS } from './problems.js';

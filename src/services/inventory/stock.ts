@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { prepared } from '../../saga/postgres/index.js';
+import { prepared } from '../../saga/internal/index.js';
 
 export interface Item {
   readonly sku: string;

@@ -1,4 +1,4 @@
-import { prepared } from '../../saga/postgres/index.js';
+import { prepared } from '../../saga/internal/index.js';
 import type { Queryable } from '../../util/queryable.js';
 
 export const CLOCK_MICROSECONDS = '(extract(epoch from clock_timestamp()) * 1e6)::bigint';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import proto from '@temporalio/proto';
-import { isUnknownToTemporal } from '../../../src/saga/client/index.js';
+import { isUnknownToTemporal } from '../../../src/saga/client/temporal/errors.js';
 import type { Subject } from './subject.js';
 
 export type Workflow = 'original' | 'repair';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { migrate } from '../../../src/platform/postgres/migrate.js';
-import { migratorOf } from '../../../src/saga/postgres/index.js';
+import { migratorOf } from '../../../src/saga/internal/index.js';
 import { createDeliveries } from '../../../src/webhooks/deliveries.js';
 import type { createEndpoints } from '../../../src/webhooks/endpoints.js';
 import { failingEndpoints } from '../../../src/webhooks/failing-endpoints.js';

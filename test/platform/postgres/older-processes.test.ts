@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
 import { connectionName } from '../../../src/platform/postgres/older-processes.js';
-import { listenForOutcomes, migratorOf } from '../../../src/saga/postgres/index.js';
+import { migratorOf } from '../../../src/saga/internal/index.js';
+import { listenForOutcomes } from '../../../src/saga/postgres/index.js';
 import { command } from '../../cli/command.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';

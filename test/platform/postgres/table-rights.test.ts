@@ -10,7 +10,7 @@ import { parseConfig } from '../../../src/platform/config.js';
 import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.js';
 import type { DatabaseName } from '../../../src/platform/postgres/migrate.js';
 import { giveMissingRights } from '../../../src/platform/postgres/table-rights.js';
-import { applyMigrations } from '../../../src/saga/postgres/index.js';
+import { applyMigrations } from '../../../src/saga/internal/index.js';
 import { DATABASES as VARIABLES } from '../../support/databases.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';

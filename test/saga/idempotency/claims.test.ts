@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { digestOf, fingerprint, workflowIdFor } from '../../../src/saga/client/index.js';
-import type { KeyedRequest, Records, RowWrites } from '../../../src/saga/postgres/index.js';
+import { fingerprint } from '../../../src/saga/client/start/fingerprint.js';
+import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.js';
+import type { KeyedRequest, Records, RowWrites } from '../../../src/saga/postgres/records.js';
 import { createRecords } from '../../../src/saga/postgres/records.js';
 import { createDatabase } from '../../support/postgres.js';
 import type { TestDatabase } from '../../support/postgres.js';

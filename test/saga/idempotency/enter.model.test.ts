@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { StartResult } from '../../../src/saga/client/index.js';
+import type { StartResult } from '../../../src/saga/client/start/idempotent-start.js';
 import { createStartAttempt } from '../../../src/saga/client/start/idempotent-start.js';
 import type { Memo } from '../../../src/saga/client/temporal/runs.js';
-import type { KeyedRequest } from '../../../src/saga/postgres/index.js';
+import type { KeyedRequest } from '../../../src/saga/postgres/records.js';
 import { Crashed, StartWorld } from './start-world.js';
 import type { Step } from './start-world.js';
 

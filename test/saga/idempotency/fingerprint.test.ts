@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { parseJson } from '../../../src/platform/http/parse-json.js';
 import vectors from '../../support/corpus/fingerprints.json' with { type: 'json' };
-import { fingerprint } from '../../../src/saga/client/index.js';
+import { fingerprint } from '../../../src/saga/client/start/fingerprint.js';
 
 const of = (body: unknown): string =>
   fingerprint({ method: 'POST', route: '/orders', query: {}, body });

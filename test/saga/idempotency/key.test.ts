@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { digestOf, workflowIdFor } from '../../../src/saga/client/index.js';
+import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.js';
 
 describe('keys', () => {
   it('have a digest and a workflow ID that never change', () => {

@@ -1,6 +1,7 @@
 /** The demo ledger's reads. migrations/payment describes the tables. */
 import type pg from 'pg';
-import { inTransaction, prepared } from '../../../saga/postgres/index.js';
+import { prepared } from '../../../saga/internal/index.js';
+import { inTransaction } from '../../../saga/postgres/index.js';
 import type { Period } from '../../../util/moment.js';
 import type { Queryable } from '../../../util/queryable.js';
 import type {
