@@ -114,6 +114,7 @@ const SUITES = {
       'saga/commit',
       'saga/hosts',
       'saga/idempotency/enter.model',
+      'saga/independent-compensations',
       'saga/library',
       'saga/lost-results',
       'saga/neighbours',

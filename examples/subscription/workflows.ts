@@ -10,6 +10,7 @@ export interface Subscription {
 export const subscriptionSaga = defineSaga<Subscription, typeof activities>()({
   workflow: 'subscribe',
   repair: 'repairSubscription',
+  independentCompensations: true,
   steps: {
     payment: { run: 'charge', compensate: 'refund' },
     seat: { run: 'takeSeat', compensate: 'freeSeat', rejections: { rejected: 'no-seat' } },

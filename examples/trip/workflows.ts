@@ -17,6 +17,7 @@ const booking = {
   limits: { stepTimeoutMs: 3_000 },
 } as const;
 
+// The tickets depend on the flight, and must be cancelled before it. So the compensations keep their strict order.
 export const tripSaga = defineSaga<Trip, typeof activities, References>()({
   workflow: 'bookTrip',
   repair: 'repairTrip',

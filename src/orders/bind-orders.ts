@@ -53,7 +53,6 @@ export function bindOrders(
       responseOf(outcome, id, workflowId, input, steps),
     pending: ({ id, workflowId }) => pendingResponse(id, workflowId),
     describe,
-    prioritize: true,
     isLevel5: true,
     waitSecondsByStep: { custom: config.stepWaitSeconds },
     sweep: paymentCheck(config),

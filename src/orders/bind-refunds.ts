@@ -45,7 +45,6 @@ export function bindRefunds(
     deriveId: refundIdOf,
     // Its key never expires, so a refund whose record is lost gets its response from its row.
     keepsKeys: false,
-    prioritize: true,
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
     response: (outcome, { input }) => refundResponseOf(outcome, input),
     pending: ({ input }) => pendingRefundResponse(input),

@@ -78,6 +78,8 @@ export const orderSaga = defineSaga<Order, Activities>()({
       subject: amountOf,
     },
   },
+  // A refund does not wait for a service that is down.
+  independentCompensations: true,
   cancelReason: 'order-cancelled',
   progressQuery: 'orderProgress',
   idField: 'orderId',

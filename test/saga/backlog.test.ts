@@ -27,7 +27,7 @@ describe('a backlog of sagas', () => {
   /** A task queue without a worker. `calls` has each call with its priority. */
   function openQueue(options: Partial<SagaOptions<Trip>> = {}, book?: (what: string) => void) {
     const taskQueue = randomUUID();
-    const trips = rig.bind({ taskQueue, prioritize: true, ...options });
+    const trips = rig.bind({ taskQueue, ...options });
     const calls: string[] = [];
     const served: string[] = [];
     const record = (what: string) =>
@@ -96,19 +96,24 @@ describe('a backlog of sagas', () => {
       assert.deepEqual(calls, ['flight default', 'hotel 2', 'cancel flight 2']);
     });
 
-    it('stay as they are unless the user asks', async () => {
-      const { submit, work, calls } = openQueue({ prioritize: undefined }, fullHotel);
-      const trip = await submit();
+    for (const [form, prioritize] of [
+      ['false', false],
+      ['a function that returns false', () => Promise.resolve(false)],
+    ] as const) {
+      it(`stay as they are if the option is ${form}`, async () => {
+        const { submit, work, calls } = openQueue({ prioritize }, fullHotel);
+        const trip = await submit();
 
-      await work(trip.status);
+        await work(trip.status);
 
-      assert.deepEqual(calls, ['flight default', 'hotel default', 'cancel flight default']);
-      assert.ok(!(await trip.handle.describe()).priority?.fairnessKey);
-    });
+        assert.deepEqual(calls, ['flight default', 'hotel default', 'cancel flight default']);
+        assert.ok(!(await trip.handle.describe()).priority?.fairnessKey);
+      });
+    }
 
     it('put a forward-only saga, such as a refund, ahead of new sagas', async () => {
       const { client, pool } = rig;
-      const visas = bindSaga(visaSaga, { client, pool, taskQueue: randomUUID(), prioritize: true });
+      const visas = bindSaga(visaSaga, { client, pool, taskQueue: randomUUID() });
       const request = { tenant: 'me', key: randomUUID(), route: '/', body: {}, waitSeconds: 0 };
 
       const { id = '' } = await visas.submit(request, (id) => ({ id }));
@@ -174,13 +179,13 @@ describe('a backlog of sagas', () => {
         assert.equal(await work(trip.status), 'confirmed');
       });
 
-      it('ends a saga that is not prioritized', async () => {
+      it('starts over without priorities too', async () => {
         const { submit, work } = openQueue({ ...short(), prioritize: false });
         const trip = await submit();
 
         await work(() => until(async () => (await trip.timeouts()) >= 1), NO_CALLS);
 
-        assert.equal(await work(trip.status), 'cancelled');
+        assert.equal(await work(trip.status), 'confirmed');
       });
 
       for (const [lost, expected] of [

@@ -30,6 +30,14 @@ describe('defineSaga', () => {
     assert.deepEqual([key, labels], ['flight', { run: 'book', compensate: 'unbook' }]);
   });
 
+  it('refuses text as `independentCompensations`', () => {
+    assert.throws(
+      // @ts-expect-error -- also a type error
+      () => define({ ...NAMES, independentCompensations: 'false', steps: { flight } }),
+      /independentCompensations of bookTrip must be true or false, not "false"/,
+    );
+  });
+
   it('names a step without a compensation', () => {
     assert.throws(
       // @ts-expect-error -- also a type error

@@ -9,7 +9,7 @@ import type { TestKit } from '../../src/saga/testing/index.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
 import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
-import { payoutSaga, tourSaga } from '../support/tour-workflows.js';
+import { independentTourSaga, payoutSaga, tourSaga } from '../support/tour-workflows.js';
 import type { Tour, TourActivities } from '../support/tour-workflows.js';
 import { tripBundle } from '../support/trip-bundle.js';
 import { createVendor } from '../support/vendor.js';
@@ -139,6 +139,44 @@ describe('the test kit, with a third party,', function () {
       await assert.rejects((await open(mistake)).check(pointNamed(point)), message);
     });
   }
+
+  describe('and independent compensations,', () => {
+    const outagesOf = (saga: typeof tourSaga) =>
+      failurePoints(saga, tourOf('')).filter(({ fault }) => fault === 'outage');
+
+    it('has an outage for each compensation that another can overtake', () => {
+      assert.deepEqual(
+        outagesOf(independentTourSaga).map(({ name }) => name),
+        ['hotel', 'ticket', 'car'].map((step) => `outage at compensation ${step}`),
+      );
+      assert.deepEqual(outagesOf(tourSaga), []);
+    });
+
+    it('finds nothing in them if they are independent', async () => {
+      const saga = independentTourSaga;
+      kit = await createTestKit({ saga, ...(await services()) });
+
+      for (const point of failurePoints(saga, tourOf('')))
+        if (point.at === 'compensation') await kit.check(point);
+    });
+
+    it('finds a flight that cannot be cancelled before its tickets', async () => {
+      const { activities, effects, ...rest } = await services();
+      const cancel: TourActivities['cancel'] = async (call, attempt) => {
+        const [id = '', step] = call.stepKey.split(':');
+        if (step === 'flight' && effects.ticket({ id }) > 0)
+          throw ApplicationFailure.nonRetryable('The flight has tickets');
+        await activities.cancel(call, attempt);
+      };
+      const saga = independentTourSaga;
+      kit = await createTestKit({ saga, ...rest, effects, activities: { ...activities, cancel } });
+
+      await assert.rejects(
+        kit.check(outagesOf(saga).find(({ step }) => step === 'ticket')!),
+        /"flight" is stuck.*remove `independentCompensations`.*service down/,
+      );
+    });
+  });
 
   it('finds a real rejection that leaves an effect', async () => {
     const input = (id: string) => ({ id, guests: ['a', 'nobody'] });

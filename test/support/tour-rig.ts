@@ -23,8 +23,8 @@ export async function startTourRig(
 ) {
   const { taskQueue, pool, client, startWorker } = await openLibraryServers();
   const own = await tableOf?.(pool);
-  const bind = (options: Partial<SagaOptions<Tour, References>> = {}) =>
-    bindSaga(tourSaga, { client, pool, taskQueue, ...own, ...options });
+  const bind = (options: Partial<SagaOptions<Tour, References>> = {}, saga = tourSaga) =>
+    bindSaga(saga, { client, pool, taskQueue, ...own, ...options });
   const tours = bind({
     response: (outcome, { id, input }) => {
       if (outcome.status === 'cancelled')

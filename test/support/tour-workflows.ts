@@ -65,6 +65,9 @@ export const tourSaga = defineSaga<Tour, TourActivities, References>()({
   afterCommit: { mail: { run: 'mail', input: (_tour, { flight }) => ({ text: flight }) } },
 });
 
+/** The same workflows run it, because the choice travels in their input. */
+export const independentTourSaga = { ...tourSaga, independentCompensations: true };
+
 export const bookTour = sagaWorkflow(tourSaga, async (saga, { id, twist }) => {
   const inputs = { hotel: { what: 'hotel' }, flight: { what: 'flight' } };
   if (twist === 'catches') await saga.step('flight', inputs.flight).catch(() => undefined);

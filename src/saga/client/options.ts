@@ -113,8 +113,8 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   /** Makes waiting cheap. Give it to the API and to the workers. It applies to new workflows. */
   readonly sweep?: WaitSweep<Input> | undefined;
   /**
-   * In a backlog, finishes the sagas that have begun before it begins others, and lets tenants take turns. A step's
-   * deadline then starts over if it passes in the task queue. It applies to new workflows. Default: false.
+   * Uses Temporal's priorities: in a backlog, the sagas that have begun go first, and tenants take turns. Set it to
+   * false if other work shares the task queue, and must not wait behind them. It applies to new workflows. Default: true.
    */
   readonly prioritize?: boolean | (() => Promise<boolean>) | undefined;
   /**
@@ -175,7 +175,7 @@ export function sagaOptionsOf<Input>(
 ): SagaOptions<Input> {
   warnOfUnknown(`Binding ${definition.workflow}`, given, SAGA_OPTIONS);
   warnOfUnknown(`\`limits\` of ${definition.workflow}`, given.limits, LIMITS);
-  const { stepExecution = 'regular', retentionSeconds = 1, prioritize = false } = given;
+  const { stepExecution = 'regular', retentionSeconds = 1, prioritize = true } = given;
   if (!['boolean', 'function'].includes(typeof prioritize)) {
     throw new TypeError(
       `prioritize must be a boolean or a function, not ${JSON.stringify(prioritize)}.`,
@@ -197,6 +197,7 @@ export function sagaOptionsOf<Input>(
     response: defaultResponse,
     keepsKeys: true,
     ...startOptionsOf<Input>(definition, given),
+    prioritize,
   };
 }
 

@@ -130,6 +130,6 @@ type Defaults = 'cancelReason' | 'progressQuery' | 'idField';
 /** What any saga declares besides its steps. */
 export type SagaFields<Input> = Omit<
   SagaDefinition<Input>,
-  Defaults | 'steps' | 'afterCommit' | 'isForwardOnly'
+  Defaults | 'steps' | 'independentCompensations' | 'afterCommit' | 'isForwardOnly'
 > &
   Partial<Pick<SagaDefinition, Defaults>>;

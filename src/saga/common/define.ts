@@ -31,10 +31,11 @@ import { warnOfUnknownFields } from './unknown-options.js';
  */
 export function defineSaga<Input, Activities, Result = unknown>() {
   return <const Steps extends TypedSteps<Input, Activities>>(
-    options: SagaFields<Input> & {
-      readonly steps: Steps & NoInfer<CheckedSteps<Activities, Steps>>;
-      readonly afterCommit?: TypedAfterCommit<Input, Activities, Result>;
-    },
+    options: SagaFields<Input> &
+      Pick<SagaDefinition, 'independentCompensations'> & {
+        readonly steps: Steps & NoInfer<CheckedSteps<Activities, Steps>>;
+        readonly afterCommit?: TypedAfterCommit<Input, Activities, Result>;
+      },
   ): TypedSaga<Input, Activities, Steps, Result> =>
     declared<Input>(options) as TypedSaga<Input, Activities, Steps, Result>;
 }

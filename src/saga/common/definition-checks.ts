@@ -8,9 +8,14 @@ type Earlier = ReadonlyMap<string, Step>;
 
 /** @throws TypeError that names the step and its mistake. */
 export function requireComplete(saga: SagaDefinition<never>): void {
-  const { workflow, repair, steps, isForwardOnly } = saga;
+  const { workflow, repair, steps, isForwardOnly, independentCompensations = false } = saga;
   if (!workflow || !repair || workflow === repair) {
     throw new TypeError('A saga needs two different workflow types, `workflow` and `repair`.');
+  }
+  if (typeof independentCompensations !== 'boolean') {
+    throw new TypeError(
+      `independentCompensations of ${workflow} must be true or false, not ${JSON.stringify(independentCompensations)}.`,
+    );
   }
   const fail = (name: string, mistake: string | undefined): void => {
     if (mistake !== undefined) throw new TypeError(`The step "${name}" of ${workflow} ${mistake}.`);

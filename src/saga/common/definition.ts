@@ -95,6 +95,11 @@ export interface SagaDefinition<Input = unknown> {
   readonly repair: string;
   /** The steps, in the order in which the workflow runs them. */
   readonly steps: Readonly<Record<string, StepDefinition<Input>>>;
+  /**
+   * Says that no compensation needs another one to have ended. They still begin in reverse order, but one that keeps
+   * failing holds up the next only for seconds. Default: each waits until the one before it has ended or is stuck.
+   */
+  readonly independentCompensations?: boolean;
   /** Runs in this order after the commit, in a workflow of its own. It never changes the outcome. */
   readonly afterCommit?: Readonly<Record<string, AfterCommitStep<Input>>>;
   /** True for a saga from `defineForwardSaga`. */

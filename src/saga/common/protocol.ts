@@ -1,5 +1,5 @@
 /** What clients, workflows and workers send each other. Histories store it, so fields may only be added. */
-import type { Limits } from './definition.js';
+import type { Limits, SagaDefinition } from './definition.js';
 import type { Decision, Intervention, StepRecord, StepState } from './state.js';
 
 /** Identifies one saga. */
@@ -49,16 +49,30 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   /** True if the workers check the saga's waits, so that the workflow hardly polls. Only the timers' durations differ. */
   readonly isSwept?: boolean;
   /**
-   * True if the saga was started with the option `prioritize`.
+   * Every new workflow has it. Read it and the next three flags through the predicates in `../workflow/flags.ts`.
    * @internal
    */
   readonly isPrioritized?: boolean;
   /**
-   * Only orders have it, because it makes compensations overlap. Read it through the predicates in
-   * `../workflow/flags.ts`.
+   * True if the option `prioritize` was false.
+   * @internal
+   */
+  readonly hasDefaultPriority?: boolean;
+  /**
+   * True if the saga was declared with `independentCompensations`.
+   * @internal
+   */
+  readonly hasIndependentCompensations?: boolean;
+  /**
+   * Only orders have it.
    * @internal
    */
   readonly isLevel5?: boolean;
+  /**
+   * Replaces the time that the head starts of compensations share. The test kit sets it, so that no test waits for them.
+   * @internal
+   */
+  readonly headStartsMs?: number;
   /**
    * Replaces `wait.deadlineSeconds`, by declared step.
    * @internal
@@ -70,6 +84,17 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
    */
   readonly hasFixedDeadlines?: boolean;
 }
+
+/**
+ * The flags of each new workflow of a saga, whoever starts it.
+ * @internal
+ */
+export const flagsOf = ({
+  independentCompensations,
+}: Pick<SagaDefinition, 'independentCompensations'>): Partial<SagaStart<never>> => ({
+  isPrioritized: true,
+  ...(independentCompensations && { hasIndependentCompensations: true }),
+});
 
 /**
  * Whether an input is of an earlier version, for which there is no workflow code. A later one belongs to a newer worker.

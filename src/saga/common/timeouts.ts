@@ -62,8 +62,11 @@ const HEAD_STARTS_MS = 15_000;
 const MIN_HEAD_START_MS = 1_000;
 
 /** How long a compensation may hold up the next: an equal share of the time that is left. */
-export const headStartMs = (spentMs: number, laterCompensations: number): number =>
-  Math.max(MIN_HEAD_START_MS, Math.floor((HEAD_STARTS_MS - spentMs) / laterCompensations));
+export const headStartMs = (
+  spentMs: number,
+  laterCompensations: number,
+  totalMs = HEAD_STARTS_MS,
+): number => Math.max(MIN_HEAD_START_MS, Math.floor((totalMs - spentMs) / laterCompensations));
 
 /** An event that comes before the wait is stored wakes nobody, so the first poll is early. */
 export const FIRST_POLL_MS = 5_000;

@@ -9,6 +9,7 @@ const SAGA = fieldsOf<SagaDefinition>({
   workflow: 1,
   repair: 1,
   steps: 1,
+  independentCompensations: 1,
   afterCommit: 1,
   isForwardOnly: 1,
   cancelReason: 1,

@@ -18,7 +18,9 @@ export type Fault =
   /** The workflow runs again from its start, under the same keys. */
   | 'reset'
   /** The step is still pending at its deadline. */
-  | 'expiry';
+  | 'expiry'
+  /** The compensation fails until those of the earlier steps have run. Only with `independentCompensations`. */
+  | 'outage';
 
 export interface FailurePoint<Input = unknown> {
   /** A title for the test, such as "lost response at step hotel". */
@@ -65,6 +67,7 @@ export function failurePoints<Input>(
   return [
     NO_FAILURE,
     ...steps.flatMap(([name, step]) => pointsOf(name, step)),
+    ...(saga.independentCompensations ? outagePoints(steps) : []),
     ...(['lost response', 'terminate', 'reset'] as const).map((fault) =>
       point(fault, 'commit', 'confirmed'),
     ),
@@ -96,6 +99,13 @@ function stepPoints(name: string, step: Step): Point[] {
     ),
   ];
 }
+
+/** Nothing can overtake the first step's compensation, unless that step has several items. */
+const outagePoints = (steps: readonly (readonly [string, Step])[]): Point[] =>
+  steps
+    .filter(([, step]) => step.compensate !== undefined)
+    .filter(([, step], index) => index > 0 || step.each !== undefined)
+    .map(([name]) => point('outage', 'compensation', 'cancelled', name));
 
 /** Whatever happens, a step that cannot be compensated ends with its effect, unless it is rejected. */
 const forwardPoints = (name: string, step: Step): Point[] => [

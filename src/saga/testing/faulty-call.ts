@@ -14,6 +14,8 @@ import type { Call, Trial } from './trial.js';
 /** If no fault is injected, a bug that comes this often ends its step, so that the test need not wait for the deadline. */
 const MAX_BUG_REPEATS = 3;
 
+const OUTAGE_RETRY_MS = 250;
+
 export interface Target {
   /** The trial's saga, or the one that follows its commit. */
   readonly saga: SagaDefinition;
@@ -36,7 +38,7 @@ export async function callWithFault(
   const definition = stepOf(saga, name);
   const activity = (at === 'step' ? definition.run : definition.compensate) ?? '';
   const record = (hasArrived: boolean, note: string): void =>
-    void trial.calls.push({ step, at, activity, hasArrived, note });
+    void trial.calls.push({ step, name, at, activity, hasArrived, note });
   const isLate = fault === 'late arrival' || fault === 'late duplicate';
   // A step that cannot be compensated has no deadline, so it is always retried.
   const unanswered = isLate && !saga.isForwardOnly ? final(SAGA_FAILURES.stepUnknown) : retryable();
@@ -51,6 +53,10 @@ export async function callWithFault(
     name === plan.findLast((one) => partsOf(saga, one).step === point.step);
   if (!isTarget) return deliver('');
   if (trial.isInside) return injectInside();
+  if (fault === 'outage') {
+    trial.isReached = isOvertaken();
+    return trial.isReached ? deliver('') : drop('service down', retryable(OUTAGE_RETRY_MS));
+  }
   // Only the regular activity, which follows a failed local one, waits for a retry.
   if (isTerminating(point) && point.at !== 'wait' && activityInfo().isLocal)
     return drop('request lost', retryable());
@@ -77,6 +83,12 @@ export async function callWithFault(
   const result = await deliver(fault === 'lost response' ? 'response lost' : `then ${fault}`);
   await trial.interrupt();
   return result;
+
+  /** Whether the compensation that begins last has been called. */
+  function isOvertaken(): boolean {
+    const last = plan.find((one) => stepOf(saga, one).compensate !== undefined);
+    return last === name || trial.calls.some((call) => call.at === at && call.name === last);
+  }
 
   function drop(note: string, failure: Error): never {
     record(false, note);

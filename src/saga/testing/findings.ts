@@ -41,7 +41,7 @@ export function judgeStep(
   const [kind, what] = explain(times, expected, { ...evidence, calls });
   const message =
     `${point.name}: step "${step}" ${what}. ` +
-    `The saga is ${point.ends}, with a net effect of ${times}× instead of ${expected}×. ${describeCalls(calls)}`;
+    `The saga is ${point.ends}, with a net effect of ${times}× instead of ${expected}×. ${adviceFor(point)}${describeCalls(calls)}`;
   return [{ point: point.name, step, kind, message }];
 }
 
@@ -49,16 +49,22 @@ export function judgeWorkflow(point: FailurePoint, result: TrialResult, trial: T
   const { calls, isReached } = trial;
   const step = trial.stuck?.step;
   const found = (why: string): Finding[] => {
-    const message = `${point.name}: ${why}. ${describeCalls(calls)}`;
+    const message = `${point.name}: ${why}. ${adviceFor(point)}${describeCalls(calls)}`;
     return [{ point: point.name, kind: 'workflow', message, ...(step !== undefined && { step }) }];
   };
-  if ('why' in result) return found(result.why);
+  // With time skipping, a workflow that waits for an operator times out at once.
+  if ('why' in result) return found(trial.stuck?.why ?? result.why);
   if (!isReached)
     return found('the saga never came to this point. Use an input that runs every step');
   if (result.status === point.ends) return [];
   const reason = result.status === 'cancelled' ? ` (${result.reason})` : '';
   return found(`the saga was ${result.status}${reason}, but must be ${point.ends}`);
 }
+
+const adviceFor = ({ fault }: FailurePoint): string =>
+  fault === 'outage'
+    ? 'If the compensations depend on each other, remove `independentCompensations`. '
+    : '';
 
 export function describeCalls(calls: readonly Call[]): string {
   const named = calls.map(({ activity, note }) =>

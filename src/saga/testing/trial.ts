@@ -14,6 +14,8 @@ const TERMINATE_WITHIN_MS = 10_000;
 export interface Call {
   /** The step's name as declared, without an item. */
   readonly step: string;
+  /** Its name in the plan, with the item. */
+  readonly name: string;
   readonly at: 'step' | 'compensation';
   readonly activity: string;
   /** Whether the activity ran. */

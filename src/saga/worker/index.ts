@@ -99,15 +99,14 @@ export function sagaPlugin(options: SagaPluginOptions): WorkerPlugin {
       const steps = stepInterceptor(withLeases, options.onAttempt, (context, note) =>
         notes.get(context.saga)?.add(context, context.step, note),
       );
-      const prioritized = sagas.find((saga) => saga.options.prioritize);
-      const retries = prioritized ? [lowerPriorityOfRetries(prioritized.options.client)] : [];
+      const retries = lowerPriorityOfRetries(options.sagas[0].options.client);
       return {
         maxHeartbeatThrottleInterval: MAX_HEARTBEAT_DELAY_MS,
         ...rest,
         activities: { ...own, ...activities },
         interceptors: {
           ...interceptors,
-          activity: [...(interceptors?.activity ?? []), ...retries, steps],
+          activity: [...(interceptors?.activity ?? []), retries, steps],
         },
       };
     },

@@ -4,8 +4,16 @@
  */
 import type { SagaStart } from '../common/index.js';
 
-/** Whether a failing compensation holds up the next one only briefly. */
-export const hasHeadStarts = ({ isLevel5 }: SagaStart): boolean => Boolean(isLevel5);
+/** Whether a step starts over if its deadline has passed in the task queue. */
+export const outlastsBacklogs = ({ isPrioritized }: SagaStart): boolean => Boolean(isPrioritized);
 
 /** Whether a step starts over if a rate limit, or a late attempt, has used up its deadline. */
 export const outlastsRateLimits = ({ isLevel5 }: SagaStart): boolean => Boolean(isLevel5);
+
+/** Whether the calls of a saga that has begun go ahead of new sagas. */
+export const usesPriorities = ({ isPrioritized, hasDefaultPriority }: SagaStart): boolean =>
+  Boolean(isPrioritized) && !hasDefaultPriority;
+
+/** Whether a failing compensation holds up the next one only briefly. */
+export const hasHeadStarts = ({ hasIndependentCompensations, isLevel5 }: SagaStart): boolean =>
+  Boolean(hasIndependentCompensations) || Boolean(isLevel5);

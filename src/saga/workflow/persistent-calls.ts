@@ -77,7 +77,7 @@ export function openPersistentCalls(
       if (later === 0) break;
       await condition(
         () => progress.of(name)[field] !== 'running',
-        headStartMs(Date.now() - begunMs, later),
+        headStartMs(Date.now() - begunMs, later, start.headStartsMs),
         { summary: `Head start: ${name}` },
       );
     }

@@ -1,15 +1,16 @@
 import type { ActivityOptions } from '@temporalio/workflow';
 import { PRIORITIES } from '../common/index.js';
 import type { SagaStart } from '../common/index.js';
+import { usesPriorities } from './flags.js';
 import type { StepCall } from './local-step.js';
 
 type PriorityOption = Pick<ActivityOptions, 'priority'>;
 
 export const BEHIND_ALL: PriorityOption = { priority: { priorityKey: PRIORITIES.stuck } };
 
-/** Returns the priority of a saga that has begun, if the user has asked for priorities. An activity inherits its workflow's fairness key. */
-export const aheadOfNewSagas = ({ isPrioritized }: SagaStart): PriorityOption =>
-  isPrioritized ? { priority: { priorityKey: PRIORITIES.begun } } : {};
+/** Returns the priority of a saga that has begun, unless priorities are off. An activity inherits its workflow's fairness key. */
+export const aheadOfNewSagas = (start: SagaStart): PriorityOption =>
+  usesPriorities(start) ? { priority: { priorityKey: PRIORITIES.begun } } : {};
 
 /** Puts a call ahead of new sagas, unless it has a priority of its own, as a stuck call does. */
 export const withBegunPriority = (start: SagaStart, call: StepCall): StepCall => ({

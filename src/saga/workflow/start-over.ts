@@ -3,7 +3,7 @@ import { ActivityFailure, sleep, TimeoutFailure } from '@temporalio/workflow';
 import { allowedDelayMs, FIRST_BACKOFF_MS, SAGA_FAILURES } from '../common/index.js';
 import type { Overflow, SagaStart, StepResult } from '../common/index.js';
 import { applicationFailureOf, requestedDelayMs } from './failures.js';
-import { outlastsRateLimits } from './flags.js';
+import { outlastsBacklogs, outlastsRateLimits } from './flags.js';
 import type { StepCall } from './local-step.js';
 import { withBegunPriority } from './priority.js';
 import { afterAttempts, asRepeat, schedule, withContext } from './schedule.js';
@@ -62,7 +62,7 @@ export function scheduleStep(
   deadlineMs: number,
   { schedule, pause, now }: Scheduler = TEMPORAL,
 ): Promise<StepResult> {
-  if (!start.isPrioritized) return schedule(first);
+  if (!outlastsBacklogs(start)) return schedule(first);
   if (!outlastsRateLimits(start)) return scheduleThroughTimeouts(schedule, start, first);
   const firstMs = now();
   /** For how long the service has returned only 429: what a worker has last reported, and the time since. */
@@ -163,7 +163,7 @@ export function scheduleStep(
   }
 }
 
-/** Starts a step over only after a timeout. Every saga without the flag takes this path. */
+/** Starts a step over only after a timeout. Every saga but an order takes this path. */
 function scheduleThroughTimeouts(
   schedule: Scheduler['schedule'],
   start: SagaStart,

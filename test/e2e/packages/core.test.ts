@@ -112,7 +112,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
 
     assert.match(
       await runIn(project.folder, 'env', ...variables, 'npm', 'test'),
-      /pass 54\n.* fail 0\n/,
+      /pass 56\n.* fail 0\n/,
     );
   });
 

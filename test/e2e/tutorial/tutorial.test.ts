@@ -89,7 +89,7 @@ describe('tutorial.md, pasted into an empty folder,', function () {
   it('passes the test kit, which finds the planted mistake', async () => {
     await paste(/saga\.test\.ts/);
 
-    assert.match(await paste(/npm test/), /pass 54\n.* fail 0\n/);
+    assert.match(await paste(/npm test/), /pass 56\n.* fail 0\n/);
     assert.match(
       await paste(/Math\.random/),
       /step "payment" doubled its effect: the step ignores its key/,

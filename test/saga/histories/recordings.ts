@@ -4,6 +4,7 @@ import type { WorkflowHandle } from '@temporalio/client';
 import { repairWorkflowId } from '../../../src/saga/common/index.js';
 import { gate, soldOut } from '../../support/tour-rig.js';
 import type { TourRig } from '../../support/tour-rig.js';
+import { independentTourSaga } from '../../support/tour-workflows.js';
 import { reject } from '../../support/trip-rig.js';
 import { until } from '../../support/until.js';
 
@@ -84,7 +85,25 @@ export const TOUR_RECORDINGS: Readonly<Record<string, Play>> = {
     const first = gate();
     let calls = 0;
     const car = () => ((calls += 1) === 1 ? first.pass() : first.open());
-    return (await rig.start({ car }, {}, false, rig.bind({ prioritize: true }))).handle;
+    return (await rig.start({ car })).handle;
+  },
+  'independent-compensations': async (rig) => {
+    const ticket = gate();
+    const script = {
+      car: () => reject(),
+      'comp:ticket#cy': ticket.pass,
+      'comp:flight': ticket.open,
+    };
+    const tours = rig.bind({}, independentTourSaga);
+    const { id, handle } = await rig.start(
+      script,
+      { ...GUESTS, needsApproval: true },
+      false,
+      tours,
+    );
+    await until(async () => (await tours.waitingRow('me', id)) !== undefined);
+    await tours.cancel('me', id);
+    return handle;
   },
 
   'after-commit': async (rig) => {

@@ -73,8 +73,7 @@ export async function reconcileOnce(
       onUnreadable,
       hasWaitChecks,
     );
-    const isPrioritized = isSaga(saga) && Boolean(saga.options.prioritize);
-    const toCheck = isPrioritized ? await withoutBacklog(saga.options, rows) : rows;
+    const toCheck = isSaga(saga) ? await withoutBacklog(saga.options, rows) : rows;
     const hasBacklog = toCheck.length < rows.length;
     if (hasBacklog) count('running', rows.length - toCheck.length);
     await recoverAll(saga, toCheck);

@@ -1,6 +1,6 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { Priority } from '@temporalio/common';
-import { allowsLocalSteps, partsOf, PRIORITIES } from '../../common/index.js';
+import { allowsLocalSteps, flagsOf, partsOf, PRIORITIES } from '../../common/index.js';
 import type {
   RecordRef,
   SagaDefinition,
@@ -64,7 +64,7 @@ export async function workflowOptions<Input>(
     ...options.waitSecondsByStep,
     ...storedWaits(definition, steps ?? []),
   };
-  const isPrioritized = typeof prioritize === 'function' ? await prioritize() : prioritize;
+  const usesPriorities = typeof prioritize === 'function' ? await prioritize() : prioritize;
   const isLocal = stepExecution === 'local' && !isRepair && allowsLocalSteps(definition);
   const record = { tenant, scope, keyDigest, requestHash };
   const start: SagaStart<Input> = {
@@ -80,7 +80,8 @@ export async function workflowOptions<Input>(
     isCancelled,
     ...(isLocal && { stepExecution }),
     ...(sweep && { isSwept: true }),
-    ...(isPrioritized && { isPrioritized }),
+    ...flagsOf(definition),
+    ...(!usesPriorities && { hasDefaultPriority: true }),
     ...(isLevel5 && { isLevel5, waitSecondsByStep }),
     ...(createdAt && { requestedAt: new Date(createdAt).toISOString() }),
   };
@@ -93,7 +94,7 @@ export async function workflowOptions<Input>(
     workflowType: isRepair ? definition.repair : definition.workflow,
     taskQueue,
     ...(isLocal && { workflowTaskTimeout: LOCAL_TASK_TIMEOUT }),
-    ...(isPrioritized && {
+    ...(usesPriorities && {
       priority: priorityOf(tenant, isRepair || definition.isForwardOnly === true),
     }),
     args: [start],
