@@ -97,9 +97,7 @@ type Steps =
  */
 export type OrderSaga = Saga<
   Activities,
-  { [Name in keyof Steps]: Steps[Name] & { readonly when: unknown } },
-  unknown,
-  undefined
+  { [Name in keyof Steps]: Steps[Name] & { readonly when: unknown } }
 >;
 
 export type StepName = keyof (typeof orderSaga)['steps'];

@@ -46,9 +46,10 @@ export async function stepsThatWhenCanOmit(start: SagaStart<Tour>): Promise<unkn
   // @ts-expect-error -- may be undefined
   sagaWorkflow(withCar, async (saga) => (await saga.step('car', WHAT)).ref);
   // @ts-expect-error -- may be undefined
-  JSON.stringify((await openSaga(withCar, start, { strict: true }).step('car', WHAT)).ref);
-  // Released code that repeats the condition.
-  return start.input.guests && (await openSaga(withCar, start).step('car', WHAT)).ref;
+  JSON.stringify((await openSaga(withCar, start).step('car', WHAT)).ref);
+  // @ts-expect-error -- there is no third argument
+  openSaga(withCar, start, { strict: true });
+  return (await openSaga(withCar, start).step('car', WHAT))?.ref;
 }
 
 // The recipe of docs/library.md for a new step whose result is used.

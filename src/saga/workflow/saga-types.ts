@@ -14,10 +14,10 @@ type CallResult<Activities, Step> =
   | ActivityResult<ActivityOf<Activities, Step>>
   | (Step extends { readonly optional: infer Is } ? (Is extends true ? undefined : never) : never);
 
-/** @typeParam Omitted the result's type if `when` leaves the step out. */
-type StepOutput<Activities, Step, Omitted> = Step extends { readonly each: unknown }
+/** The result is undefined if `when` leaves the step out. */
+type StepOutput<Activities, Step> = Step extends { readonly each: unknown }
   ? CallResult<Activities, Step>[]
-  : CallResult<Activities, Step> | (Step extends { readonly when: unknown } ? Omitted : never);
+  : CallResult<Activities, Step> | (Step extends { readonly when: unknown } ? undefined : never);
 
 /** After a mistake in the declaration, the compiler knows no step. That one error is enough. */
 type IfDeclared<Activities, Steps, Type> =
@@ -31,7 +31,7 @@ type ParallelInputs<Activities, Steps> = {
 };
 
 /** What a saga's own code calls. */
-export interface SagaSteps<Activities, Steps, Omitted = undefined> {
+export interface SagaSteps<Activities, Steps> {
   /**
    * Runs a step as one activity under its idempotency key, with retries until the step deadline.
    * Steps run in their declared order, and at most once. A step with `wait` returns when its result is no longer pending.
@@ -43,7 +43,7 @@ export interface SagaSteps<Activities, Steps, Omitted = undefined> {
   step<Name extends keyof Steps & string>(
     name: Name,
     input: IfDeclared<Activities, Steps, StepInput<Activities, Steps[Name]>>,
-  ): Promise<IfDeclared<Activities, Steps, StepOutput<Activities, Steps[Name], Omitted>>>;
+  ): Promise<IfDeclared<Activities, Steps, StepOutput<Activities, Steps[Name]>>>;
   /**
    * Runs steps, and the items of each, in parallel. It waits for all of them, and then throws the first failure in
    * the declared order.
@@ -54,17 +54,13 @@ export interface SagaSteps<Activities, Steps, Omitted = undefined> {
   all<Name extends keyof Steps & string>(inputs: {
     readonly [One in Name]: NonNullable<ParallelInputs<Activities, Steps>[One]>;
   }): Promise<{
-    [One in Name]: IfDeclared<Activities, Steps, StepOutput<Activities, Steps[One], undefined>>;
+    [One in Name]: IfDeclared<Activities, Steps, StepOutput<Activities, Steps[One]>>;
   }>;
   /** Ends the saga with a cancel reason of your own, such as `over-budget`. It throws, and all steps are compensated. */
   reject(reason: string): never;
 }
 
-export interface Saga<Activities, Steps, Result = unknown, Omitted = never> extends SagaSteps<
-  Activities,
-  Steps,
-  Omitted
-> {
+export interface Saga<Activities, Steps, Result = unknown> extends SagaSteps<Activities, Steps> {
   /**
    * Keeps the steps' effects and stores the response.
    *

@@ -32,22 +32,16 @@ export function sagaWorkflow<Input, Activities, Steps, Result>(
   };
 }
 
-/**
- * Opens a saga. Call it first in the workflow: it registers the query and the operator signals.
- *
- * @param types with `strict`, the result of a step with `when` may be undefined for the compiler too.
- */
+/** Opens a saga. Call it first in the workflow: it registers the query and the operator signals. */
 export function openSaga<Input, Activities, Steps, Result = unknown>(
   definition: TypedSaga<Input, Activities, Steps, Result>,
   start: SagaStart<Input>,
-  types: { readonly strict: true },
-): Saga<Activities, Steps, Result, undefined>;
-export function openSaga<Input, Activities, Steps, Result = unknown>(
-  definition: TypedSaga<Input, Activities, Steps, Result>,
-  start: SagaStart<Input>,
-): Saga<Activities, Steps, Result>;
-export function openSaga(definition: SagaDefinition, start: SagaStart): unknown {
-  return runSaga(definition, start, trackProgress(definition, start));
+): Saga<Activities, Steps, Result> {
+  return runSaga(definition, start, trackProgress(definition, start)) as Saga<
+    Activities,
+    Steps,
+    Result
+  >;
 }
 
 /**
