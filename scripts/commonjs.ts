@@ -4,12 +4,13 @@ import { dirname, join, relative, sep } from 'node:path';
 import { buildSync } from 'esbuild';
 import type { BuildOptions } from 'esbuild';
 import { compile, ROOT } from './pack.js';
+import { keepOnlyReachableTypes } from './reachable-types.js';
 
 /** Jest cannot load these ES modules, so the package has a CommonJS copy of each one's default export. */
 const VENDORED = ['p-limit', 'postgrator'];
 
 const VENDORED_IMPORT = new RegExp(
-  `(?<=(?:from |import\\(|require\\()['"])(?:${VENDORED.join('|')})(?=['"])`,
+  `(?<=(?:import\\(|require\\()['"])(?:${VENDORED.join('|')})(?=['"])`,
   'g',
 );
 
@@ -28,8 +29,12 @@ export function vendoredDependencies(): Record<string, string> {
   return (JSON.parse(manifest) as { dependencies: Record<string, string> }).dependencies;
 }
 
-/** Writes a module and a declaration file for each source file of the library. */
-export function buildCommonJs(dist: string): void {
+/**
+ * Writes a module for each source file of the library, and the types of its entry points.
+ *
+ * @param entryTypes the paths that the entry points' declaration files get.
+ */
+export function buildCommonJs(dist: string, entryTypes: readonly string[]): void {
   compile(join(ROOT, 'tsconfig.core.json'), dist);
   buildSync({
     ...OPTIONS,
@@ -42,19 +47,20 @@ export function buildCommonJs(dist: string): void {
   editFiles(dist, '.js', (text) =>
     text.replaceAll('IMPORT_META_URL', 'require("node:url").pathToFileURL(__filename).href'),
   );
+  keepOnlyReachableTypes(
+    entryTypes,
+    filesOf(dist, '.d.ts').map((file) => join(dist, file)),
+  );
   // The types of `pg` have a default export only with `esModuleInterop`.
   editFiles(dist, '.d.ts', (text) =>
     text.replace(/^import (type )?pg from/m, 'import type * as pg from'),
   );
   const vendor = join(dist, 'vendor');
-  for (const suffix of ['.js', '.d.ts']) {
-    editFiles(dist, suffix, (text, path) => {
-      const folder = relative(dirname(path), vendor).replaceAll(sep, '/');
-      return text.replaceAll(VENDORED_IMPORT, (name) => `${folder}/${name}.js`);
-    });
-  }
+  editFiles(dist, '.js', (text, path) => {
+    const folder = relative(dirname(path), vendor).replaceAll(sep, '/');
+    return text.replaceAll(VENDORED_IMPORT, (name) => `${folder}/${name}.js`);
+  });
   for (const name of VENDORED) copyAsCommonJs(name, vendor);
-  cpSync(installed('postgrator/postgrator.d.ts'), join(vendor, 'postgrator.d.ts'));
 }
 
 function editFiles(

@@ -23,16 +23,17 @@ const PEERS = {
  */
 const PG_TYPES = { '@types/pg': '^8.11.0' };
 
+const entry = (folder: string) => ({
+  types: `./dist/saga/${folder}/index.d.ts`,
+  default: `./dist/saga/${folder}/index.js`,
+});
+
 function manifestOf(app: AppManifest): object {
   // The app pins each version. The library accepts any compatible one.
   const ranges = (names: readonly string[]): object =>
     Object.fromEntries(
       names.map((name) => [name, app.dependencies[name]?.replace(/^(?=\d)/, '^')]),
     );
-  const entry = (folder: string) => ({
-    types: `./dist/saga/${folder}/index.d.ts`,
-    default: `./dist/saga/${folder}/index.js`,
-  });
   return {
     name: '@order-saga/core',
     description: 'Idempotent HTTP requests and compensating sagas on Temporal and Postgres',
@@ -59,7 +60,8 @@ function manifestOf(app: AppManifest): object {
 }
 
 pack(manifestOf, (staging) => {
-  buildCommonJs(join(staging, 'dist'));
+  const entryTypes = ENTRY_POINTS.map((name) => join(staging, entry(name).types));
+  buildCommonJs(join(staging, 'dist'), entryTypes);
   cpSync(join(ROOT, 'migrations/saga'), join(staging, 'migrations/saga'), { recursive: true });
   cpSync(join(ROOT, 'docs/library.md'), join(staging, 'README.md'));
   const tutorial = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');

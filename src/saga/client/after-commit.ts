@@ -3,12 +3,19 @@
  * inserts its row, so the reconciler starts and repairs it like any other.
  */
 import { afterCommitId, afterCommitOf, planFor } from '../common/index.js';
-import type { SagaDefinition } from '../common/index.js';
-import { sagaStore } from '../postgres/store.js';
-import type { AfterCommit } from './bound-saga.js';
+import type { Committed, SagaDefinition, SagaRef } from '../common/index.js';
+import { sagaStore } from '../postgres/saga-store.js';
 import { sagaOptionsOf } from './options.js';
 import type { SagaOptions } from './options.js';
+import type { OnCommit } from './outcomes.js';
 import { createRuntime } from './runtime.js';
+
+export interface AfterCommit<Input> {
+  readonly runtime: ReturnType<typeof createRuntime<Committed<Input>>>;
+  readonly insert: OnCommit<Input>;
+  /** Starts the work of a committed saga now, instead of in the reconciler's next round. */
+  readonly start: (saga: SagaRef) => Promise<void>;
+}
 
 /** @returns undefined if the saga declares no `afterCommit`. */
 export function bindAfterCommit<Input>(

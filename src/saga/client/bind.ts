@@ -45,10 +45,7 @@ export function bindSaga<Input, Result = unknown>(
   };
 }
 
-/**
- * A saga, and the one that follows its commit.
- * @internal
- */
+/** A saga, and the one that follows its commit. */
 export const withAfterCommit = <Saga extends object>(
   saga: Saga & Partial<Pick<BoundSaga, 'afterCommit'>>,
 ): (typeof saga | SagaRuntime<Committed<AnyInput>>)[] =>

@@ -1,30 +1,21 @@
 /**
- * What `bindSaga` and `bindWorkflow` return.
+ * The public members of what `bindSaga` and `bindWorkflow` return. The others are inferred from the factories.
  * These are type aliases, because an interface is not assignable to `Record<string, unknown>`.
  */
 import type {
-  Committed,
-  Decision,
   Intervention,
   OperatorCommand,
   SagaDefinition,
-  SagaInstance,
   SagaRef,
   SagaStatus,
-  StepRecord,
 } from '../common/index.js';
 import type { ListFilter } from '../postgres/lists.js';
-import type { KeyedRequest } from '../postgres/records.js';
-import type { OpenSaga } from '../postgres/saga-store.js';
-import type { Changed } from '../postgres/step-writer.js';
+import type { AfterCommit } from './after-commit.js';
 import type { SagaOptions, StartOptions } from './options.js';
-import type { OutcomeToSave, OnCommit } from './outcomes.js';
-import type { Recovered } from './recovery/recovery.js';
-import type { HistoryFacts, HistoryOptions, Outdated } from './recovery/sync-from-history.js';
-import type { RowOptions, StartResult } from './start/idempotent-start.js';
+import type { createRuntime } from './runtime.js';
 import type { Submission, Submitted } from './start/submit.js';
-import type { CompletedRun } from './temporal/runs.js';
 import type { SagaView } from './views.js';
+import type { createWorkflowRuntime } from './workflow-runtime.js';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the types are invariant in Input, so a list of different sagas needs any
 export type AnyInput = any;
@@ -32,23 +23,20 @@ export type AnyInput = any;
 /** Starts, reads and controls the sagas of one definition. */
 export type BoundSaga<Input = AnyInput, Result = unknown> = Submitting<Input> &
   Reading<Input, Result> &
-  SagaRuntime<Input> & {
-    /** @internal */
-    afterCommit: AfterCommit<Input> | undefined;
-  };
+  Controlling<Input> &
+  /** @internal */
+  WithAfterCommit<Input>;
 
 /** Starts a plain workflow at most once per key. */
-export type BoundWorkflow<Input = AnyInput> = Submitting<Input> & {
-  definition: { workflow: string; cancelReason: string; idField: string };
-  /** The options as they were given, with their defaults. */
-  options: StartOptions<Input>;
+export type BoundWorkflow<Input = AnyInput> = Submitting<Input> &
+  PlainWorkflow<Input> &
   /** @internal */
-  start(request: KeyedRequest, inputOf: (id: string) => Input): Promise<StartResult>;
-  /** @internal */
-  awaitResult(request: KeyedRequest, id: string, signal: AbortSignal): Promise<void>;
-  /** @internal */
-  recover: (row: OpenSaga<Input>) => Promise<Recovered>;
-};
+  ReturnType<typeof createWorkflowRuntime<Input, unknown>>;
+
+/** The part of a bound saga that the work after its commit has too. */
+export type SagaRuntime<Input = AnyInput> = ReturnType<typeof createRuntime<Input>>;
+
+type WithAfterCommit<Input> = SagaRuntime<Input> & { afterCommit: AfterCommit<Input> | undefined };
 
 type Submitting<Input> = {
   /**
@@ -87,11 +75,7 @@ type Reading<Input, Result> = {
   needingAttention(limit?: number): Promise<readonly SagaView<Input, Result>[]>;
 };
 
-/**
- * The part of a bound saga that the work after its commit has too.
- * @internal
- */
-export type SagaRuntime<Input = AnyInput> = Internals<Input> & {
+type Controlling<Input> = {
   definition: SagaDefinition<Input>;
 
   /** The options as they were given, with their defaults. */
@@ -128,61 +112,8 @@ export type SagaRuntime<Input = AnyInput> = Internals<Input> & {
   ): Promise<boolean>;
 };
 
-/** What the library's own plugins call. `runtime.ts` leads to the code and the contract of each. */
-type Internals<Input> = {
-  /** @internal */
-  start(
-    request: KeyedRequest,
-    inputOf: (id: string) => Input,
-    row?: RowOptions,
-  ): Promise<StartResult>;
-  /** @internal */
-  waitingRow: (tenant: string, id: string) => Promise<OpenSaga<Input> | undefined>;
-  /** @internal */
-  recover: (saga: OpenSaga<Input>, isRound?: boolean) => Promise<Recovered>;
-
-  /** @internal */
-  saveOutcome: (saga: SagaInstance<Input>, toSave: OutcomeToSave) => Promise<Decision>;
-  /** @internal */
-  saveResult: (workflowId: string, run: CompletedRun) => Promise<Decision>;
-  /** @internal */
-  sagaOfRun: (workflowId: string, runId: string) => Promise<SagaInstance<Input>>;
-  /** @internal */
-  asStarted: (row: OpenSaga<Input>, runId: string) => Promise<OpenSaga<Input>>;
-  /** @internal */
-  restoreRows: (workflowId: string) => Promise<void>;
-  /** @internal */
-  readAfterReset: (saga: SagaRef) => Promise<OpenSaga<Input> | undefined>;
-
-  /** @internal */
-  plannedSteps: (saga: Pick<SagaInstance, 'id' | 'plan'>) => readonly StepRecord[];
-  /** @internal */
-  readHistories: (
-    saga: Omit<SagaInstance, 'input'>,
-    options?: HistoryOptions,
-  ) => Promise<HistoryFacts>;
-  /**
-   * Stores in the saga's row what its histories say.
-   * @internal
-   */
-  storeHistoryFacts: (
-    saga: Omit<SagaInstance, 'input'>,
-    options?: HistoryOptions,
-  ) => Promise<(Changed & Outdated) | undefined>;
-
-  /** @internal */
-  releaseOtherRuns: (saga: SagaRef, steps: readonly string[], own: string) => Promise<void>;
-  /** @internal */
-  releaseIfWaiting: (
-    saga: SagaRef,
-    settled?: readonly string[],
-    rowWaits?: boolean,
-  ) => Promise<boolean>;
+type PlainWorkflow<Input> = {
+  definition: { workflow: string; cancelReason: string; idField: string };
+  /** The options as they were given, with their defaults. */
+  options: StartOptions<Input>;
 };
-
-export interface AfterCommit<Input> {
-  readonly runtime: SagaRuntime<Committed<Input>>;
-  readonly insert: OnCommit<Input>;
-  /** Starts the work of a committed saga now, instead of in the reconciler's next round. */
-  readonly start: (saga: SagaRef) => Promise<void>;
-}

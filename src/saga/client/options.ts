@@ -13,8 +13,8 @@ import type {
   StepRecord,
 } from '../common/index.js';
 import type { StoredResponse } from '../postgres/records.js';
+import { sagaStore } from '../postgres/saga-store.js';
 import type { SagaStore } from '../postgres/saga-store.js';
-import { sagaStore } from '../postgres/store.js';
 import type { Found } from './temporal/runs.js';
 
 export type Ids = Omit<SagaRef, 'tenant'>;

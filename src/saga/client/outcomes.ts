@@ -42,10 +42,7 @@ export interface OutcomeToSave {
   readonly report?: Report;
 }
 
-/**
- * The option `response` has thrown.
- * @internal
- */
+/** The option `response` has thrown. */
 export class ResponseFailed extends Error {}
 
 /** Runs in the transaction that decides to keep a saga. */

@@ -1,7 +1,6 @@
 import { planFor, repairWorkflowId } from '../common/index.js';
 import type { SagaDefinition, SagaInstance } from '../common/index.js';
 import type { KeyedRequest } from '../postgres/records.js';
-import type { SagaRuntime } from './bound-saga.js';
 import { createOperatorActions } from './operator.js';
 import type { SagaOptions } from './options.js';
 import { createOutcomes } from './outcomes.js';
@@ -20,7 +19,7 @@ export function createRuntime<Input>(
   definition: SagaDefinition<Input>,
   options: SagaOptions<Input>,
   onCommit?: OnCommit<Input>,
-): SagaRuntime<Input> {
+) {
   const { client, store } = options;
   const histories = createHistorySync(definition, options);
   const isOutdated = createOutdatedCheck(options);

@@ -98,15 +98,11 @@ export const flagsOf = ({
 
 /**
  * Whether an input is of an earlier version, for which there is no workflow code. A later one belongs to a newer worker.
- * @internal
  */
 export const isOutdatedInput = (input: unknown): boolean =>
   (Object(input) as { readonly inputVersion: number }).inputVersion < 2;
 
-/**
- * The error of such a run's workflow tasks and calls.
- * @internal
- */
+/** The error of such a run's workflow tasks and calls. */
 export const OUTDATED_RUN =
   'This run has an earlier input version. It makes no call, and recovery replaces it.';
 
@@ -177,10 +173,7 @@ export interface RejectionDetails {
   readonly calledOnce: boolean;
 }
 
-/**
- * The detail of a final `StepLimited`. The attempt has had no effect, and the step is to wait in another task queue.
- * @internal
- */
+/** The detail of a final `StepLimited`. The attempt has had no effect, and the step is to wait in another task queue. */
 export interface Overflow {
   readonly taskQueue: string;
   /** How long the service has asked this call to wait. */
@@ -285,7 +278,7 @@ export const WAKE_SIGNAL = 'wake';
 export const OPERATOR_SIGNALS = { retry: 'retryUndo', resolve: 'resolveUndo' } as const;
 
 /** The payload of an operator's signal. */
-export interface OperatorCommand extends Pick<Intervention, 'who' | 'operator' | 'why' | 'terms'> {
+export interface OperatorCommand extends Omit<Intervention, 'action' | 'at'> {
   readonly step: string;
 }
 

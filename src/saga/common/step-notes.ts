@@ -12,7 +12,6 @@ export type StepNotes = Readonly<Record<string, Partial<StepRecord>>>;
 /**
  * The name of the note whose `lastError` says why the saga's workflow task keeps failing. Its `startedAt`
  * says since when, and its `state` is `stuck` once that has lasted too long for a deploy.
- * @internal
  */
 export const WORKFLOW_NOTE = '#workflow';
 

@@ -44,7 +44,3 @@ export type {
   StepState,
   TypedSaga,
 } from '../common/index.js';
-/** @internal */
-export type { Overflow, SagaInstance } from '../common/index.js';
-/** @internal */
-export { OUTDATED_RUN, WORKFLOW_NOTE } from '../common/index.js';

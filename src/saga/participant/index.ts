@@ -3,8 +3,6 @@ export { participant } from './ledger.js';
 export type { Applied, Compensated, KeyedCall, LedgerTables } from './ledger.js';
 export { applyOnce, compensateOnce } from './once.js';
 export type { ApplyResult } from './once.js';
-export { innerFaults } from './inner-faults.js';
-export type { InnerFaults } from './inner-faults.js';
 export { nothingHappened } from './nothing-happened.js';
 export { remoteStep } from './remote-step.js';
 export type { RemoteCall, RemoteParty, RemoteStep } from './remote-step.js';

@@ -1,7 +1,6 @@
 /** Lets the test kit inject faults inside an activity, between a helper's own writes and the user's call. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/** @internal */
 export interface InnerFaults {
   /** @param isRemote false for a callback in a transaction, which cannot arrive after its end. */
   call<T>(call: () => Promise<T>, isRemote: boolean): Promise<T>;
@@ -9,7 +8,6 @@ export interface InnerFaults {
   settle(): Promise<void>;
 }
 
-/** @internal */
 export const innerFaults = new AsyncLocalStorage<InnerFaults>();
 
 export const withInnerFaults = <T>(call: () => Promise<T>, isRemote: boolean): Promise<T> =>

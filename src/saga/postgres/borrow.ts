@@ -9,7 +9,6 @@ const ignore = (): void => undefined;
  *
  * A lost connection fails its query, and would also end a process that has no listener. The loss may arrive in the same
  * packet as the login, so the listener is added in the pool's callback, before any promise resumes.
- * @internal
  */
 export async function borrow<T>(
   pool: pg.Pool,

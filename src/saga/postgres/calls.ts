@@ -40,7 +40,6 @@ export interface LeaseRequest {
   readonly wasCalled: boolean;
 }
 
-/** @internal */
 export interface AttemptEnd {
   readonly token: string;
   readonly isInDoubt: boolean;
@@ -130,10 +129,7 @@ const OF_SAGA = 'saga = $1 and tenant = $2 and saga_id = $3';
 const KEY = '(saga_id, step, saga, tenant)';
 const NOW = 'extract(epoch from clock_timestamp())';
 
-/**
- * Whether an entry of `leases` is live. A lease that begins in the future was taken while the clock was ahead.
- * @internal
- */
+/** Whether an entry of `leases` is live. A lease that begins in the future was taken while the clock was ahead. */
 export const IS_LIVE = `${NOW} between (value -> 0)::numeric and (value -> 1)::numeric`;
 
 const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => ({

@@ -17,20 +17,32 @@ import type { SagaRow } from './table.js';
 
 export type RowState = Pick<SagaRow, 'status' | 'decision' | 'reason' | 'steps' | 'stepNotes'>;
 
-/**
- * What a writer knows about a saga.
- * @internal
- */
+/** What a writer knows about a saga. */
 export interface Report {
-  /** The steps as a run has them now. */
+  /**
+   * The steps as a run has them now.
+   * @internal
+   */
   readonly steps?: readonly StepRecord[];
-  /** The steps as the histories have them. They may be older than the row. */
+  /**
+   * The steps as the histories have them. They may be older than the row.
+   * @internal
+   */
   readonly recalled?: readonly StepRecord[];
-  /** Operator actions besides those that the steps list. */
+  /**
+   * Operator actions besides those that the steps list.
+   * @internal
+   */
   readonly actions?: readonly OperatorAction[];
-  /** The steps whose call may have taken effect without saying so. */
+  /**
+   * The steps whose call may have taken effect without saying so.
+   * @internal
+   */
   readonly inDoubt?: readonly string[];
-  /** The run has ended, so its steps replace those that other runs have left open. */
+  /**
+   * The run has ended, so its steps replace those that other runs have left open.
+   * @internal
+   */
   readonly isEnding?: boolean;
 }
 

@@ -33,10 +33,7 @@ export function isTransientPgError(error: unknown): boolean {
   return TRANSIENT_SQLSTATE.test(code) || LOST_CONNECTION.test(error.message);
 }
 
-/**
- * The error for a date that `pg` has read as null.
- * @internal
- */
+/** The error for a date that `pg` has read as null. */
 export const unreadableDates = (): Error =>
   new Error(
     "pg cannot read dates in the DateStyle of this connection. Run: alter role NAME set DateStyle = 'ISO'",

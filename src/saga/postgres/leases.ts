@@ -6,7 +6,6 @@ export interface Lease {
   readonly leftMs: number;
 }
 
-/** @internal */
 export type Leases = {
   /** Takes a lease that has expired. Nobody renews or releases one. */
   take(name: string, seconds: number): Promise<Lease>;

@@ -7,10 +7,7 @@ import { reasonOf } from '../../util/reason-of.js';
 import { borrow } from './borrow.js';
 import { unreadableDates } from './errors.js';
 
-/**
- * Numbered SQL files, and the table that records which of them have run.
- * @internal
- */
+/** Numbered SQL files, and the table that records which of them have run. */
 export interface Migrations {
   readonly folder: URL;
   readonly table: string;
@@ -78,7 +75,6 @@ async function prepareVersions(client: pg.ClientBase, versions: string): Promise
  * Applies the pending versions in transactions, under a lock. Close the client after an error.
  *
  * @param locate called under the lock.
- * @internal
  */
 export async function applyMigrations(
   client: pg.ClientBase,
@@ -113,10 +109,7 @@ function nextVersion(has: number, later: readonly number[]): number {
   return next;
 }
 
-/**
- * Reads versions and applies migrations through `db`.
- * @internal
- */
+/** Reads versions and applies migrations through `db`. */
 export function migratorOf(db: pg.Pool | pg.ClientBase, source: Migrations): Postgrator {
   const { folder, table, edit } = source;
   return new Migrator(db, source, {
@@ -204,10 +197,7 @@ export class NotMigrated extends Error {
   }
 }
 
-/**
- * Rethrows an error, as `NotMigrated` if it is about a missing table of the library.
- * @internal
- */
+/** Rethrows an error, as `NotMigrated` if it is about a missing table of the library. */
 export function explainMissingTable(error: unknown): never {
   const isUndefinedTable = error instanceof Error && 'code' in error && error.code === '42P01';
   throw isUndefinedTable && /\bsaga_/.test(error.message) ? new NotMigrated(error) : error;

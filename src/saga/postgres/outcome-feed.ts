@@ -89,10 +89,7 @@ function read(payload: string): Notice | undefined {
 
 const poolFeeds = new WeakMap<pg.Pool, OutcomeFeed>();
 
-/**
- * The feed of a pool, opened at its first use. It keeps no process alive, and closes soon after the pool.
- * @internal
- */
+/** The feed of a pool, opened at its first use. It keeps no process alive, and closes soon after the pool. */
 export function outcomeFeedOf(pool: pg.Pool): OutcomeFeed {
   const known = poolFeeds.get(pool);
   if (known !== undefined) return known;

@@ -8,10 +8,7 @@ import { prepared } from './prepared.js';
 import type { SagaTable } from './table.js';
 import { runCallback } from './user-callback.js';
 
-/**
- * A request with an idempotency key.
- * @internal
- */
+/** A request with an idempotency key. */
 export interface KeyedRequest extends RecordRef {
   /** The raw key. It is stored for support queries and goes nowhere else. */
   readonly key: string;
@@ -31,10 +28,7 @@ interface SqlPart {
   readonly values: readonly unknown[];
 }
 
-/**
- * Statements on the resource's table. They take effect only if the CTE `claim` holds the record.
- * @internal
- */
+/** Statements on the resource's table. They take effect only if the CTE `claim` holds the record. */
 export interface RowWrites {
   readonly insert: (resourceId: string) => SqlPart;
   /** Deletes the rows that were written for this key and never used. */
@@ -47,7 +41,6 @@ export interface RowWrites {
 /** Runs in the transaction that inserts a new saga's row, after the insert. If it throws, nothing is stored. */
 export type Admit = (tx: pg.ClientBase) => Promise<void>;
 
-/** @internal */
 export type RecordState =
   | { readonly kind: 'new' | 'unfinished'; readonly resourceId: string; readonly lacksRow?: true }
   | {
@@ -59,10 +52,7 @@ export type RecordState =
     }
   | { readonly kind: 'other-body'; readonly finished: boolean; readonly isOtherSaga?: true };
 
-/**
- * A key that has no record any more, but whose saga still has its row.
- * @internal
- */
+/** A key that has no record any more, but whose saga still has its row. */
 export interface PurgedKey {
   readonly kind: 'purged';
   readonly resourceId: string;
@@ -77,7 +67,6 @@ export const OTHER_SAGA = { kind: 'other-body', finished: true, isOtherSaga: tru
 /** The loser of an insert reads the winner's record in its second round, unless a purge has deleted it. */
 const MAX_ROUNDS = 5;
 
-/** @internal */
 export type Records = {
   /**
    * Inserts the record together with its resource's row, or returns the state of the record that came first.

@@ -28,16 +28,12 @@ export interface Change extends Report {
   readonly runBy?: string;
 }
 
-/** @internal */
 export interface Changed extends RowState {
   readonly steps: readonly StepRecord[];
   readonly needsAttentionNow: boolean;
 }
 
-/**
- * A resolve is stored, but it is not final while another run's call is in flight. The writer tries again.
- * @internal
- */
+/** A resolve is stored, but it is not final while another run's call is in flight. The writer tries again. */
 export class CallInFlight extends Error {
   constructor() {
     super('The resolve waits for a call that is in flight');
@@ -45,10 +41,7 @@ export class CallInFlight extends Error {
   }
 }
 
-/**
- * The steps as a run is to follow them. Once the saga has ended, no call is left to make or to wait for.
- * @internal
- */
+/** The steps as a run is to follow them. Once the saga has ended, no call is left to make or to wait for. */
 export const stepsForRun = (
   { status, steps }: Pick<RowState, 'status' | 'steps'>,
   field: StateField,

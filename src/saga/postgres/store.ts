@@ -1,5 +1,13 @@
 import type pg from 'pg';
-import type { SagaInstance, SagaRef, SagaStatus } from '../common/index.js';
+import type { Queryable } from '../../util/queryable.js';
+import type {
+  Committed,
+  RecordRef,
+  SagaInstance,
+  SagaRef,
+  SagaStatus,
+  StepNotes,
+} from '../common/index.js';
 import { batchedRead } from './batched-read.js';
 import type { Ref } from './calls.js';
 import { createLeases } from './leases.js';
@@ -7,31 +15,38 @@ import { listQuery, retentionStatements } from './lists.js';
 import type { ListOptions } from './lists.js';
 import { explainMissingTable, NotMigrated } from './migrate.js';
 import { createRecords, recordValuesOf } from './records.js';
+import type { RowWrites } from './records.js';
 import { createResults } from './results.js';
-import type { OnUnreadable, OpenSaga, SagaStore } from './saga-store.js';
 import { createStateWrites } from './state-writes.js';
 import type { StoreListener } from './state-writes.js';
 import { statementsFor } from './statements.js';
-import { defaultTable, supportOf, toSagaRow } from './table.js';
-import type { Columns, SagaTable, StoredSaga } from './table.js';
+import { supportOf, toSagaRow } from './table.js';
+import type { Columns, SagaRow, SagaTable, StoredSaga } from './table.js';
 
 /** Thousands of sagas may wait for an operator for days, so the reconciler checks them less often. */
 const ATTENTION_INTERVAL_SECONDS = 60;
 
-/**
- * A saga's rows and idempotency records. Every method is one transaction, and safe to repeat.
- * `bindSaga` makes one from its `pool`. Make your own to get events, or to keep the input in columns of your own.
- *
- * @example
- * const store = sagaStore(pool, tripSaga, undefined, { onNeedsAttention: (trip) => pageSomeone(trip) });
- * const trips = bindSaga(tripSaga, { client, store, taskQueue: 'trips' });
- */
-export function sagaStore<Input>(
+/** A saga's row with what it takes to resume it. */
+export interface OpenSaga<Input = unknown> extends SagaRow<Input> {
+  /** The saga's idempotency record, unless it is lost or purged. */
+  readonly record: RecordRef | undefined;
+  readonly hasResponse: boolean;
+}
+
+export interface NotedSaga extends Pick<SagaRef, 'tenant' | 'id'> {
+  readonly notes: StepNotes;
+}
+
+/** Reports a saga that is left out, because its input cannot be decoded. */
+type OnUnreadable = (id: string, error: unknown) => void;
+
+/** Makes the reads and writes of one saga's rows. Every method is one transaction, and safe to repeat. */
+export function createStore<Input>(
   pool: pg.Pool,
   definition: StoredSaga<Input>,
-  table: SagaTable<Input> = defaultTable(definition.workflow),
-  listener: StoreListener<Input> = {},
-): SagaStore<Input> {
+  table: SagaTable<Input>,
+  listener: StoreListener<Input>,
+) {
   const sql = statementsFor(table);
   const retention = retentionStatements(table);
   const results = createResults(pool, definition.workflow);
@@ -46,20 +61,23 @@ export function sagaStore<Input>(
     };
     return [saga.tenant, saga.id, saga.workflowId, JSON.stringify(columns)];
   };
+  /** The events of the saga that follows this one's commit. */
+  const afterCommitListener: StoreListener<Committed<Input>> = {
+    onNeedsAttention: ({ input }) => listener.onNeedsAttention?.(input),
+  };
 
   return {
     pool,
+    afterCommitListener,
     records: createRecords(pool, records, table),
     leases: createLeases(pool, leases),
     ...createStateWrites({ pool, definition, table, sql, listener, results, valuesOf, read }),
 
-    resultOf: (saga) => results.read(saga),
+    /** What a saga has committed. Undefined if it has not, or has committed nothing. */
+    resultOf: (saga: Ref) => results.read(saga),
 
-    afterCommitListener: {
-      onNeedsAttention: ({ input }) => listener.onNeedsAttention?.(input),
-    },
-
-    async requireTables() {
+    /** @throws NotMigrated if the store needs the library's tables and they are missing. An outage is no error. */
+    async requireTables(): Promise<void> {
       try {
         await pool
           .query(`select from ${records}, ${leases}, ${calls} limit 0`)
@@ -69,7 +87,12 @@ export function sagaStore<Input>(
       }
     },
 
-    rowWrites({ tenant, workflowId }, sagaOf, extra) {
+    /** The writes to the saga's table that share a statement with its idempotency record. */
+    rowWrites(
+      { tenant, workflowId }: Omit<SagaRef, 'id'>,
+      sagaOf: (id: string) => SagaInstance<Input>,
+      extra?: Columns,
+    ): RowWrites {
       return {
         insert: (id) => ({ sql: sql.insert, values: valuesOf(sagaOf(id), extra) }),
         deleteOthers: (kept) => ({ sql: sql.deleteOthers, values: [tenant, workflowId, kept] }),
@@ -80,82 +103,125 @@ export function sagaStore<Input>(
 
     list,
 
-    needingAttention: (limit) => list({ attention: true, isOldestFirst: true, limit }),
+    /** The sagas that need an operator, oldest first. */
+    needingAttention: (limit: number) => list({ attention: true, isOldestFirst: true, limit }),
 
-    finished: async (seconds, limit, offset) =>
+    /** Sagas that ended longer ago and have no idempotency record any more, oldest first. */
+    finished: async (seconds: number, limit: number, offset: number): Promise<SagaRef[]> =>
       (await pool.query<SagaRef>(retention.finished, [seconds, limit, offset])).rows,
 
-    async deleteFinished(ids) {
+    /** Deletes such sagas with their results, calls and operator actions. @returns how many. */
+    async deleteFinished(ids: readonly string[]): Promise<number> {
       const text = retention.deleteFinished(await results.exists());
       return (await pool.query(text, [ids, definition.workflow])).rowCount ?? 0;
     },
 
-    async writeNotes(sagas) {
+    /** Merges notes into the rows of open sagas. @returns the ids of the rows that were locked, to try again. */
+    async writeNotes(sagas: readonly NotedSaga[]): Promise<ReadonlySet<string>> {
       const { rows } = await pool.query<{ id: string }>(sql.writeNotes, [JSON.stringify(sagas)]);
       return new Set(rows.map(({ id }) => id));
     },
 
-    async rewriteInput(saga) {
+    /** Replaces the input and the plan of an undecided saga. */
+    async rewriteInput(saga: SagaInstance<Input>): Promise<void> {
       const [tenant, id, , columns] = valuesOf(saga);
       await pool.query(sql.rewriteInput, [tenant, id, columns]);
     },
 
-    async requestCancel(tenant, id) {
+    /** Records a cancel request, unless the saga has ended. @returns its status, or undefined if it is unknown. */
+    async requestCancel(tenant: string, id: string): Promise<SagaStatus | undefined> {
       const { rows } = await pool.query<{ status: SagaStatus }>(sql.requestCancel, [tenant, id]);
       return rows[0]?.status;
     },
 
-    takeUntouched: (forSeconds, limit, onUnreadable, hasWaitChecks = false) =>
+    /**
+     * Takes the open sagas that were checked longest ago, and marks them. Concurrent callers get different ones.
+     *
+     * @param hasWaitChecks leaves out those that wait for an outside event.
+     */
+    takeUntouched: (
+      forSeconds: number,
+      limit: number,
+      onUnreadable?: OnUnreadable,
+      hasWaitChecks = false,
+    ) =>
       readAll(
         sql.takeUntouched,
         [forSeconds, ATTENTION_INTERVAL_SECONDS, limit, hasWaitChecks],
         onUnreadable,
       ),
 
-    takeWaiting: (everySeconds, limit) => readAll(sql.waits.takeDue, [everySeconds, limit]),
+    /** Takes the waiting sagas whose check is due, and marks them. Concurrent callers get different ones. */
+    takeWaiting: (everySeconds: number, limit: number) =>
+      readAll(sql.waits.takeDue, [everySeconds, limit]),
 
-    suspectWaiting: (forSeconds, secondsByStep, limit, onUnreadable) =>
-      readAll(sql.waits.suspect, [forSeconds, secondsByStep, limit], onUnreadable),
+    /**
+     * The waiting sagas that are cancelled or past their deadline, and a few of the others.
+     *
+     * @param secondsByStep the deadlines of declared steps. A saga that waits at any other step is past its deadline.
+     */
+    suspectWaiting: (
+      forSeconds: number,
+      secondsByStep: Readonly<Record<string, number>>,
+      limit: number,
+      onUnreadable?: OnUnreadable,
+    ) => readAll(sql.waits.suspect, [forSeconds, secondsByStep, limit], onUnreadable),
 
-    waitingAmong: (ids, onUnreadable) => readAll(sql.waits.among, [ids], onUnreadable),
+    waitingAmong: (ids: readonly string[], onUnreadable?: OnUnreadable) =>
+      readAll(sql.waits.among, [ids], onUnreadable),
 
-    async sharesKey({ tenant, id, workflowId }) {
+    /** Whether another saga was requested under the same idempotency key. Stored sagas may share one. */
+    async sharesKey({ tenant, id, workflowId }: SagaRef): Promise<boolean> {
       return (await pool.query(sql.sharesKey, [tenant, id, workflowId])).rowCount === 1;
     },
 
-    missing: (sagas) => idsAmong(sagas, sql.missing),
+    /** @returns the ids that have no row. */
+    missing: (sagas: readonly Ref[]) => idsAmong(sagas, sql.missing),
 
-    withStatus: (sagas, statuses) => idsAmong(sagas, sql.withStatus, statuses),
+    /** @returns the ids whose row has one of the statuses. */
+    withStatus: (sagas: readonly Ref[], statuses: readonly SagaStatus[]) =>
+      idsAmong(sagas, sql.withStatus, statuses),
 
-    async withoutRow(workflowIds) {
+    /** @returns the workflow IDs that no row has. */
+    async withoutRow(workflowIds: readonly string[]): Promise<readonly string[]> {
       const { rows } = await pool.query<{ id: string }>(sql.withoutRow, [workflowIds]);
       return rows.map(({ id }) => id);
     },
 
-    async restore(saga, record, db = pool) {
+    /** Writes whichever is lost of an open saga's row and idempotency record. */
+    async restore(
+      saga: SagaInstance<Input>,
+      record: RecordRef,
+      db: Queryable = pool,
+    ): Promise<void> {
       await db.query(sql.restore, [...recordValuesOf(saga, record), ...valuesOf(saga)]);
     },
 
-    async deleteUnused(tenant, id) {
+    /** Removes a saga that never ran, because its key's workflow belongs to another one. */
+    async deleteUnused(tenant: string, id: string): Promise<void> {
       await pool.query(sql.deleteUnused, [tenant, id]);
     },
 
-    async comparedUntil(queue) {
+    /** How far the reconciler has compared Temporal's workflows with the rows. A restored backup rewinds it. */
+    async comparedUntil(queue: string): Promise<Date | undefined> {
       const { rows } = await pool.query<{ compared_until: Date }>(sql.readCompared, [queue]);
       return rows[0] && new Date(rows[0].compared_until);
     },
 
-    async setComparedUntil(queue, until, before) {
+    /** Does nothing if the value is no longer `before`: another round has ended, or a backup was restored. */
+    async setComparedUntil(queue: string, until: Date, before: Date | undefined): Promise<void> {
       if (before === undefined) await pool.query(sql.beginCompared, [queue, until]);
       else await pool.query(sql.moveCompared, [queue, until, before]);
     },
   };
 
+  /** @returns undefined also for another tenant's saga. */
   async function read(tenant: string, id: string): Promise<OpenSaga<Input> | undefined> {
     const row = await readRow({ tenant, id });
     return row && toOpenSaga(table, row);
   }
 
+  /** A saga whose input cannot be decoded is listed without it. */
   async function list(options: ListOptions): Promise<readonly OpenSaga<Input>[]> {
     const { rows } = await pool.query<JoinedRow>(listQuery(table, sql.selectAll, options));
     const withoutInput = { ...table, fromRow: () => undefined as Input };

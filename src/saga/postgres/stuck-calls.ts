@@ -85,7 +85,6 @@ export function createStuckCalls(
 /**
  * The stuck step that an action is for. A repeated resolve without a step means the step that it meant before, and not
  * the next one that is stuck.
- * @internal
  */
 export function targetOf(
   steps: readonly StepRecord[],
@@ -99,7 +98,6 @@ export function targetOf(
   return steps.find((step) => step[field] === 'stuck' && step.name === (wanted ?? step.name));
 }
 
-/** @internal */
 export const isRepeat = (request: ActionRequest, earlier: Intervention): boolean =>
   request.action === 'resolve' &&
   earlier.action === 'resolve' &&

@@ -101,14 +101,10 @@ const STATE_COLUMNS = {
   updatedAt: 'updated_at',
 } satisfies Record<Exclude<keyof SagaRow, 'id' | 'input' | 'requestedAt'>, string>;
 
-/**
- * The select list that `toSagaRow` needs, for a table with the alias `o`.
- * @internal
- */
+/** The select list that `toSagaRow` needs, for a table with the alias `o`. */
 export const columnsOf = ({ id, columns }: SagaTable<unknown>): string =>
   [id, ...columns, ...Object.values(STATE_COLUMNS)].map((column) => `o.${column}`).join(', ');
 
-/** @internal */
 export function toSagaRow<Input>(table: SagaTable<Input>, stored: Columns): SagaRow<Input> {
   const row = stored['plan'] === null ? { ...stored, plan: table.defaultPlan } : stored;
   if (row['created_at'] === null && row['updated_at'] === null) throw unreadableDates();

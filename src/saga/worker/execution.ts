@@ -1,10 +1,7 @@
 import { activityInfo } from '@temporalio/activity';
 import type { RunContext } from '../common/index.js';
 
-/**
- * The workflow run that called the current activity.
- * @internal
- */
+/** The workflow run that called the current activity. */
 export function execution(): { readonly workflowId: string; readonly runId: string } {
   const { workflowExecution } = activityInfo();
   if (workflowExecution === undefined) throw new TypeError('Only workflows call this activity.');

@@ -26,12 +26,7 @@ import type { BeforeCommit } from './store-activities.js';
 import { WAIT_ROUND_SECONDS, checkWaits } from './wait-checks.js';
 
 export type { AttemptReport };
-export { pending } from '../common/index.js';
 export type { Pending, StepAttempt } from '../common/index.js';
-export { purgeOnce } from '../client/purge.js';
-export { reconcileOnce } from '../client/recovery/reconciler.js';
-export { requireActivities, stepInterceptor };
-export { execution } from './execution.js';
 
 /** The SDK's own throttle would delay heartbeats, and a cancel arrives with a heartbeat. */
 const MAX_HEARTBEAT_DELAY_MS = 1_000;

@@ -5,10 +5,7 @@ import type { SagaRuntime } from '../client/bound-saga.js';
 import { findStep, similarTo, warn } from '../common/index.js';
 import type { SagaDefinition } from '../common/index.js';
 
-/**
- * @throws TypeError if a step or a compensation has no activity.
- * @internal
- */
+/** @throws TypeError if a step or a compensation has no activity. */
 export function requireActivities(definition: SagaDefinition, activities: object): void {
   for (const [name, { run, compensate }] of Object.entries(definition.steps)) {
     const missing = [run, compensate].find((activity) => activity && !(activity in activities));

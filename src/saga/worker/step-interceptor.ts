@@ -53,10 +53,7 @@ interface SagaRows {
   };
 }
 
-/**
- * Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through.
- * @internal
- */
+/** Wraps each step and compensation in the row check, heartbeats and the step timeout. Other activities pass through. */
 export function stepInterceptor(
   sagaNamed: (name: string) => SagaRows,
   onAttempt?: AttemptListener,

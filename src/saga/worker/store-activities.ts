@@ -12,10 +12,7 @@ const RELEASE_WAIT_MS = 1_000;
 
 type Saga = SagaRuntime & Partial<Pick<BoundSaga, 'afterCommit'>>;
 
-/**
- * Runs before each attempt of a commit. It stops the commit by requesting a cancel, and postpones it by throwing.
- * @internal
- */
+/** Runs before each attempt of a commit. It stops the commit by requesting a cancel, and postpones it by throwing. */
 export type BeforeCommit = (write: SagaWrite, isFirstRun: boolean) => Promise<void>;
 
 /** Makes the activities that src/saga/workflow/store-writes.ts schedules by name. */

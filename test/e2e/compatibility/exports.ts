@@ -5,8 +5,6 @@ export interface Export {
   readonly kind: 'value' | 'type' | 'member';
   /** A member's name follows that of its type, as in `BoundSaga.submit`. */
   readonly name: string;
-  /** The names of its JSDoc tags. */
-  readonly tags: readonly string[];
 }
 
 /** A dependency's members, such as those that an error inherits, are not ours to keep. */
@@ -20,29 +18,20 @@ export function exportsOf(program: ts.Program, file: string): Export[] {
     const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     if (checker.isUnknownSymbol(target)) return [];
     const { name } = symbol;
-    const tags = tagsOf(target);
     const isTypeOnly = symbol.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) === true;
     const found: Export[] = [];
     if (target.flags & ts.SymbolFlags.Value && !isTypeOnly) {
-      found.push({ kind: 'value', name, tags });
+      found.push({ kind: 'value', name });
     }
     if (target.flags & ts.SymbolFlags.Type) {
       const members = membersOf(checker.getDeclaredTypeOfSymbol(target));
-      found.push({ kind: 'type', name, tags });
+      found.push({ kind: 'type', name });
       for (const member of members) {
-        found.push({
-          kind: 'member',
-          name: `${name}.${member.name}`,
-          tags: [...tags, ...tagsOf(member)],
-        });
+        found.push({ kind: 'member', name: `${name}.${member.name}` });
       }
     }
     return found;
   });
-
-  function tagsOf(symbol: ts.Symbol): string[] {
-    return symbol.getJsDocTags(checker).map(({ name }) => name);
-  }
 
   function membersOf(type: ts.Type): ts.Symbol[] {
     if (type.isUnion()) return type.types.flatMap(membersOf);

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import ENTRY_POINTS from '../../../src/saga/entry-points.json' with { type: 'json' };
 import { built, ROOT } from '../../support/build.js';
 import { runIn } from '../../support/packages.js';
 import type { LibraryProject } from '../upgrade/library-project.js';
 import { LAST_RELEASE } from '../upgrade/released-build.js';
+import { documentedValues } from './documented-values.js';
 import { lostFacts } from './facts.js';
 import { assertOnlyIntended, releasedFacts } from './last-release.js';
 import { libraryTypes, projectWithPackages } from './library-types.js';
@@ -12,6 +14,10 @@ import type { LibraryTypes } from './library-types.js';
 
 /** The programs that the manual shows. */
 const EXAMPLES = ['examples/subscription', 'examples/payment-adapter', 'examples/trip'];
+
+/** The tags, and a sample of the flags, members and helpers that only the library and the app use. */
+const INTERNAL =
+  /@internal|@deprecated|\b(?:isLevel5|LegacyWorkflows|recall|recalled|restoreRows|takeUntouched|SagaRuntime|sagaOptionsOf)\b/g;
 
 const lostExports = ({ exports }: LibraryTypes): string[] =>
   lostFacts(
@@ -51,18 +57,64 @@ describe('the packed packages', function () {
     assert.deepEqual(current.packageErrors, []);
   });
 
-  it('have no value of the library that is neither internal nor in its manual', async () => {
-    const manual = await readFile(join(ROOT, 'docs/library.md'), 'utf8');
-    const values = current.exports
+  it('export exactly the values in the tables of the library’s manual', async () => {
+    const documented = documentedValues(await readFile(join(ROOT, 'docs/library.md'), 'utf8'));
+    const typed = current.exports
       .filter(({ fact, kind }) => fact.startsWith('@order-saga/core') && kind === 'value')
-      .filter(({ tags }) => !tags.includes('internal'))
-      .map(({ name }) => name);
-
-    assert.ok(values.includes('bindSaga'));
-    assert.deepEqual(
-      values.filter((name) => !manual.includes(`\`${name}\``)),
-      [],
+      .map(({ fact }) => fact.replace(' exports the value', ''));
+    const entries = ENTRY_POINTS.map((name) => `@order-saga/core/${name}`.replace('/client', ''));
+    const script = `for (const entry of ${JSON.stringify(entries)})
+      for (const name of Object.keys(require(entry))) console.log(entry, name);`;
+    const loaded = await runIn(
+      project.folder,
+      process.execPath,
+      '--input-type=commonjs',
+      '-e',
+      script,
     );
+
+    assert.ok(documented.includes('@order-saga/core bindSaga'));
+    assert.deepEqual(typed.sort(), documented);
+    assert.deepEqual(loaded.trim().split('\n').sort(), documented);
+  });
+
+  it('have no internal name and no tag for one in the library’s types', async () => {
+    const dist = join(project.folder, 'node_modules/@order-saga/core/dist');
+    const files = await readdir(dist, { recursive: true });
+    const types = files.filter((file) => file.endsWith('.d.ts'));
+    const texts = await Promise.all(types.map((file) => readFile(join(dist, file), 'utf8')));
+
+    assert.match(texts.join(), /\bbindSaga\b/);
+    assert.deepEqual(texts.join().match(INTERNAL), null);
+    assert.ok(!files.includes(join('saga', 'internal')));
+  });
+
+  it('show only the public members of a bound saga, a bound workflow and a store', () => {
+    const membersOf = (type: string): string[] =>
+      current.exports.flatMap(({ name }) => name.split(`${type}.`)[1] ?? []).sort();
+    const bound = ['definition', 'isRepeat', 'options', 'submit'];
+    const ofSaga = ['cancel', 'list', 'needingAttention', 'read', 'signalOperator', 'wake'];
+
+    assert.deepEqual(membersOf('BoundSaga'), [...bound, ...ofSaga].sort());
+    assert.deepEqual(membersOf('BoundWorkflow'), bound);
+    assert.deepEqual(membersOf('SagaStore'), ['pool']);
+  });
+
+  it('reject the store of a saga with another input', async () => {
+    const file = join(project.folder, 'stores.ts');
+    await writeFile(
+      file,
+      `import type { SagaStore } from '@order-saga/core/postgres';
+      declare const trips: SagaStore<{ city: string }>;
+      export const anyInput: SagaStore = trips;
+      export const payouts: SagaStore<{ cents: number }> = trips;`,
+    );
+
+    const errors = libraryTypes(project.folder).errors.filter((line) => line.startsWith('stores'));
+    await rm(file);
+
+    assert.equal(errors.length, 1);
+    assert.match(errors[0]!, /'cents' is missing/);
   });
 
   it('fail the check without a value, a type, an entry point or an option', async () => {

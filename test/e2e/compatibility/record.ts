@@ -54,11 +54,7 @@ try {
     metrics: all.metrics.filter((fact) => names(/order_saga_\w+?(?=(?:_count)?[ {])/, fact)),
     entryPoints: all.entryPoints.filter((entry) => entryPoints.has(entry)),
     exports: [
-      ...new Set(
-        exports
-          .filter(({ name, tags }) => !tags.includes('internal') && names(/\w+$/, name))
-          .map(({ fact }) => fact),
-      ),
+      ...new Set(exports.filter(({ name }) => names(/\w+$/, name)).map(({ fact }) => fact)),
     ].sort(),
   };
   await rm(new URL('./releases', import.meta.url), { recursive: true, force: true });

@@ -34,7 +34,6 @@ export interface HistoryOptions {
   readonly repairOnly?: boolean;
 }
 
-/** @internal */
 export interface Outdated {
   /** `waiting` of the last run of an earlier input version. */
   readonly waitingInOutdated: RunFacts['waiting'];

@@ -20,7 +20,6 @@ export interface FingerprintedRequest {
  * Array order does.
  *
  * @param request holds JSON values only, without lone surrogates or unsafe numbers.
- * @internal
  */
 export function fingerprint(request: FingerprintedRequest): string {
   const { method, route, query, body } = request;

@@ -42,7 +42,6 @@ export interface Operation {
   readonly saveResult: (run: CompletedRun) => Promise<unknown>;
 }
 
-/** @internal */
 export type StartResult =
   | { readonly kind: 'other-body'; readonly isOtherSaga?: true }
   /** The key's workflow belongs to another deployment in the same namespace. Nothing was started. */

@@ -11,10 +11,7 @@ export interface OwnedKey {
   readonly key: string;
 }
 
-/**
- * Returns a key's hex SHA-256. Lookups, logs and memos use it in place of the key.
- * @internal
- */
+/** Returns a key's hex SHA-256. Lookups, logs and memos use it in place of the key. */
 export function digestOf(key: string): string {
   return sha256(key);
 }
@@ -22,7 +19,6 @@ export function digestOf(key: string): string {
 /**
  * Derives a key's workflow ID. It is a hash, because Temporal displays workflow IDs and never encrypts them.
  * Each part is prefixed with its length, so tenant `a:b` with key `c` differs from tenant `a` with key `b:c`.
- * @internal
  */
 export function workflowIdFor(prefix: string, { tenant, scope, key }: OwnedKey): string {
   const parts = [tenant, scope, key].map((part) => `${Buffer.byteLength(part)}:${part}`);

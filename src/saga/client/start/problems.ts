@@ -36,7 +36,6 @@ export interface StartProblem {
   readonly cause?: unknown;
 }
 
-/** @internal */
 export interface HttpError {
   readonly statusCode: number;
   readonly code: string;
@@ -44,10 +43,7 @@ export interface HttpError {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/**
- * The response that Fastify's default error handler makes of an error.
- * @internal
- */
+/** The response that Fastify's default error handler makes of an error. */
 export const responseOfError = ({
   statusCode,
   code,
@@ -59,7 +55,6 @@ export const responseOfError = ({
   body: JSON.stringify({ statusCode, code, error: STATUS_CODES[statusCode], message }),
 });
 
-/** @internal */
 export function defaultError({
   type,
   id,

@@ -69,7 +69,6 @@ export type Answer =
       readonly isReplay?: boolean;
     });
 
-/** @internal */
 export function keyedRequestOf(
   workflowIdPrefix: string,
   { tenant, scope, key }: KeyOwner & { readonly key: string },
@@ -87,7 +86,6 @@ export function keyedRequestOf(
 /**
  * Whether the key has a record of this same request. A purged key that a row keeps counts with any request, because it
  * starts nothing.
- * @internal
  */
 export async function isRepeated<Input>(
   saga: Startable<Input>,
@@ -99,10 +97,7 @@ export async function isRepeated<Input>(
   return keepsKeys === true && (await store.records.findPurged(request)) !== undefined;
 }
 
-/**
- * Starts the saga of a key at most once, and waits for its stored response.
- * @internal
- */
+/** Starts the saga of a key at most once, and waits for its stored response. */
 export async function startAndRespond<Input>(
   saga: Startable<Input>,
   request: KeyedRequest,

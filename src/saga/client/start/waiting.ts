@@ -30,7 +30,6 @@ export type UntilStored = (
  * Makes the function that waits for a stored response. That comes before the workflow's result, and costs Temporal
  * nothing. The wait ends with undefined after `seconds`, in a drain, when `signal` aborts, and if
  * `shouldEnd` says so.
- * @internal
  */
 export function createWaiting(draining?: AbortSignal, maxWaits = MAX_WAITS): UntilStored {
   const waits = new Set<() => void>();

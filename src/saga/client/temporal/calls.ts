@@ -50,7 +50,6 @@ export async function callEngine<T>({ connection }: Client, call: () => Promise<
  * A gRPC deadline alone is not enough: the SDK retries calls, and notices the deadline only after its backoff.
  *
  * @throws TemporalTimeout, or what the call threw.
- * @internal
  */
 export async function withinTimeLimit<T>(
   connection: ConnectionLike,
@@ -74,7 +73,6 @@ export async function withinTimeLimit<T>(
 /**
  * Waits up to `limitMs` for the calls of `withinTimeLimit` to end. Call it before closing the connection: SDK 1.28
  * retries from a timer, and a retry on a closed connection throws an uncaught exception.
- * @internal
  */
 export async function callsToEnd(connection: ConnectionLike, limitMs: number): Promise<void> {
   const calls = [...(openCalls.get(connection) ?? [])];

@@ -8,10 +8,7 @@ const NOT_FOUND = 5;
 /** INVALID_ARGUMENT and OUT_OF_RANGE: the request itself is wrong. */
 const CALLER_ERRORS: ReadonlySet<number> = new Set([3, 11]);
 
-/**
- * Temporal did not respond in time. The call may still take effect.
- * @internal
- */
+/** Temporal did not respond in time. The call may still take effect. */
 export class TemporalTimeout extends Error {
   constructor(limitMs: number) {
     super(`Temporal gave no answer within ${limitMs} ms.`);
@@ -27,14 +24,10 @@ export class EngineUnavailable extends Error {
   }
 }
 
-/** @internal */
 export const isEngineUnavailable = (error: unknown): boolean =>
   error instanceof EngineUnavailable || isTransient(error);
 
-/**
- * Whether Temporal returned NOT_FOUND. The SDK wraps that error for some calls only.
- * @internal
- */
+/** Whether Temporal returned NOT_FOUND. The SDK wraps that error for some calls only. */
 export const isUnknownToTemporal = (error: unknown): boolean =>
   grpcErrorOf(error)?.code === NOT_FOUND;
 
@@ -44,7 +37,6 @@ export const isPastDeadline = (error: unknown): boolean =>
 /**
  * Returns the gRPC error of a failed call, whether or not the SDK has wrapped it. Undefined for any other error.
  * Read its text from `message`, because a native connection leaves `details` empty.
- * @internal
  */
 export function grpcErrorOf(
   error: unknown,

@@ -14,10 +14,7 @@ export type HistoryEvent = NonNullable<
   Awaited<ReturnType<WorkflowHandle['fetchHistory']>>['events']
 >[number];
 
-/**
- * @param activityId the ID of the activity whose payload this is.
- * @internal
- */
+/** @param activityId the ID of the activity whose payload this is. */
 export async function decodePayload(
   client: Client,
   workflowId: string,
