@@ -33,6 +33,9 @@ export const ORDER_LIMITS = {
 /** The bundled inventory service's. `units` fits a Postgres integer. */
 export const STOCK_LIMITS = {
   units: 1_000_000_000,
+  /** The largest `integer` of Postgres. */
+  reserved: 2 ** 31 - 1,
+  fileBytes: 120_000_000,
   importRows: 250_000,
   importBytes: 64 * 1_024 * 1_024,
 } as const;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
+import { rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../support/cleanup.js';
 import { buildInventoryApp } from '../../src/services/inventory/app.js';
@@ -43,7 +43,16 @@ describe('order-saga stock, with counts and files,', () => {
     });
   const put = (items: readonly object[]) => inventory.send('POST', '/stock', { items });
 
-  it('imports into a service that cannot list its stock', async () => {
+  const ACCEPT = '--accept-doubtful';
+  /** Checks that the import exits with 2 and changes nothing. @returns its error. */
+  const rejected = async (content: string | Buffer, ...flags: string[]): Promise<string> => {
+    const before = await available();
+    const { exitCode, err } = await load(content, ...flags);
+    assert.deepEqual([exitCode, await available()], [2, before], err);
+    return err;
+  };
+
+  it('imports nothing if the known SKUs cannot be listed', async () => {
     const service = await startServer(({ method }, response) => {
       response.writeHead(method === 'POST' ? 200 : 404, { 'content-type': 'application/json' });
       response.end('{"created":1,"changed":0,"unchanged":0}');
@@ -55,8 +64,7 @@ describe('order-saga stock, with counts and files,', () => {
       service.close,
     );
 
-    assert.equal(ran.exitCode, 0);
-    assert.match(ran.err, /not compared with the known SKUs/);
+    assert.deepEqual([ran.exitCode, ran.out], [3, '']);
   });
 
   for (const [what, lines, endLine] of [
@@ -71,7 +79,7 @@ describe('order-saga stock, with counts and files,', () => {
     ['a real cell', ['sku|name|available', 'A|"Mug| large', 'blue"|5'], undefined],
     ['a real first cell', ['name|sku|available', '"Mug| large', 'blue"|A|5'], undefined],
   ] as const) {
-    it(`${endLine ? 'warns' : 'does not warn'} of quotes around ${what}`, async () => {
+    it(`${endLine ? 'rejects' : 'accepts'} quotes around ${what}`, async () => {
       for (const separator of ['\t', ';', ',']) {
         const { exitCode, err } = await load(
           `${lines.join('\r\n').replaceAll('|', separator)}\r\n`,
@@ -79,7 +87,7 @@ describe('order-saga stock, with counts and files,', () => {
 
         assert.deepEqual(
           [exitCode, /line 2.*a quote opens a cell that ends on line (\d)/.exec(err)?.[1]],
-          [0, endLine?.toString()],
+          [endLine ? 2 : 0, endLine?.toString()],
         );
       }
     });
@@ -115,24 +123,81 @@ describe('order-saga stock, with counts and files,', () => {
     );
   });
 
-  it('warns if a comma in a name may have moved the count', async () => {
-    const header = 'sku,name,available,note\n';
-    for (const rest of ['', '\nMUG,Mug,3,', '\nMUG,Mug,3,red', '\nSET-4,Bowls, 4,30,']) {
-      const { exitCode, err } = await load(`${header}SET-6,Plates, 6,40,${rest}`);
+  for (const [file, says, ...flags] of [
+    ['sku,available,note\nNAIL,1,000\nTACK,5', /line 3 .*only 2 of the header’s 3 cells. Add/],
+    ['sku,available,note\nNAIL,1,000\nTACK,5', /line 2 .*meant 1,000/, '--sku-column', 'sku'],
+    ['sku,name,available,price\nMUG,5,12', /line 2 .*only 3 of the header’s 4/, ACCEPT],
+    ['sku,available,price\nNAIL,1,250,\nTACK,5,2', /line 2 .*more cells .* than line 3/, ACCEPT],
+    ['sku,available,price\nNAIL,1,250,\nTACK,2,500,', /line 2 .*meant 1,250/],
+    [
+      'sku,name,qty,note\nSET,Plates,6,40,\nMUG,Mug,3,',
+      /line 2 .*more/,
+      '--available-column',
+      'qty',
+    ],
+    ['sku,name,available,note\nSET,Plates,6,40,', /line 2 .*read as 6, .* If you meant 40/],
+    ['sku,name,available,note\nSET,Plates, 6,40\nCUP,Cup,3', /meant 40/, '--sku-column', 'sku'],
+    ['sku,available,order_saga_reserved\nNAIL,1,028', /line 2 .*such as r28, not "028"/, ACCEPT],
+  ] as const) {
+    it(`rejects the cells of ${JSON.stringify(file)} ${flags.join(' ')}`, async () => {
+      assert.match(await rejected(file, ...flags), says);
+    });
+  }
 
-      assert.equal(exitCode, 0);
-      assert.match(err, /line 2 \("SET-6"\): available is read as 6, .* If you meant 40/);
-    }
-    assert.doesNotMatch((await load(`${header}SET-6,Plates,6,40,\nMUG,Mug,3,41,`)).err, /line/);
-    assert.match((await load(`${header}SET-6,Plates, 6,40\nCUP,Cup,3`)).err, /line 2 .*meant 40/);
-    assert.doesNotMatch((await load(`${header}SET-6, Plates, 6, 40\nCUP, Cup, 3`)).err, /line/);
+  it('accepts extra empty cells in every row, and shorter rows with a column option', async () => {
+    const header = 'sku,name,available,note\n';
+
+    const long = await load(`${header}A,Plates,6,40,\n,\nB,Mug,3,41,`);
+    const short = await load(`${header}C, Plates, 6, 40\nD, Cup, 3`, '--sku-column', 'sku');
+
+    assert.deepEqual(
+      [long.err, short.err, await available()],
+      ['', '', { A: 6, B: 3, C: 6, D: 3 }],
+    );
+  });
+
+  it('imports rows that only look wrong with --accept-doubtful, and names them', async () => {
+    const file = 'sku,available,bin\nA,1,007\n2E+11,2,\nTotal,3,\nB,4,"x\nC,5,y"';
+
+    assert.match(await rejected(file), /pass --accept-doubtful/);
+    const { err } = await load(file, ACCEPT);
+
+    assert.deepEqual(err.match(/(?<=^warning: line )\d/gm), ['2', '3', '4', '5']);
+    assert.deepEqual(await available(), { A: 1, '2E+11': 2, Total: 3, B: 4 });
+  });
+
+  it('never doubts a SKU that the inventory has', async () => {
+    const skus = ['2E+11', 'Total', 'MUG-5', 'mug-5', "'7", '7', 'a,b'];
+    await put(skus.map((sku) => ({ sku, available: 9 })));
+
+    const ran = await load(`sku;available\n${skus.map((sku) => `${sku};1\n`).join('')}`);
+
+    assert.deepEqual([ran.err, Object.values(await available())], ['', skus.map(() => 1)]);
+  });
+
+  it('adds up the rows of a SKU only with --sum-rows, which the error names', async () => {
+    const file = 'sku,place,qty\nA,Brno,3\nB,Brno,1\nA,Graz,4\nA,Linz,not stocked\nB,Graz,-2';
+    const flags = ['--available-column', 'qty'];
+
+    assert.match(await rejected(file, ...flags, ACCEPT), /line 4 .*also on line 2.*--sum-rows/);
+    await load(file, ...flags, '--sum-rows');
+
+    assert.deepEqual(await available(), { A: 7, B: 1 });
+    assert.match(
+      await rejected('sku,available\nA,1000000000\nA,1', '--sum-rows'),
+      /line 3 .*at most/,
+    );
+    assert.match(
+      await rejected('sku,available,order_saga_reserved\nA,1,r0\nA,1,r2', '--sum-rows'),
+      /line 3 .*differs from line 2/,
+    );
   });
 
   for (const count of ['-2', '40.000']) {
-    it(`warns if a comma in a name may have moved the count ${count}`, async () => {
-      const file = `sku,name,qty,note\nSET-6,Plates, 6,${count},\nMUG,Mug,0.000,`;
+    it(`rejects a row in which a comma may have moved the count ${count}`, async () => {
+      const file = `sku,name,qty,note\nSET-6,Plates, 6,${count}\nMUG,Mug,0.000,`;
 
-      const { err } = await load(file, '--available-column', 'qty');
+      const err = await rejected(file, '--available-column', 'qty');
 
       assert.ok(err.includes(`If you meant ${count}, quote that cell`), err);
     });
@@ -171,11 +236,11 @@ describe('order-saga stock, with counts and files,', () => {
     const rows = Array.from({ length: 25 }, (_, index) => `A${index},-1\n`).join('');
     const file = `sku,qty\n${rows}a0,1`;
 
-    const dry = await load(file, '--available-column', 'qty', '--dry-run');
-    const real = await load(file, '--available-column', 'qty');
+    const dry = await load(file, '--available-column', 'qty', ACCEPT, '--dry-run');
+    const real = await load(file, '--available-column', 'qty', ACCEPT);
 
     assert.equal(dry.err.match(/imported as 0/g)?.length, 25);
-    assert.match(real.err, /and 5 more\.\n.*line 27 .*a second SKU/);
+    assert.match(real.err, /and 5 more\.\n.*line 27 .*looks like/);
   });
 
   const loadColumn = (cells: readonly string[]) =>
@@ -250,11 +315,11 @@ describe('order-saga stock, with counts and files,', () => {
 
     const { exitCode, err } = await load(
       ['TITLE,QUANTITY,SKU', 'Tea,5,"TEA, 1 KG"', ...rows].join('\n'),
-      ...['--available-column', 'QUANTITY'],
+      ...['--available-column', 'QUANTITY', '--dry-run'],
     );
 
-    const lines = err.match(/(?<=^warning: line )\d+(?= .*has a comma)/gm);
-    assert.deepEqual([exitCode, lines?.map(Number)], [0, rows.map((_, n) => n + 3)]);
+    const lines = err.match(/(?<=^line )\d+(?= .*has a comma)/gm);
+    assert.deepEqual([exitCode, lines?.map(Number)], [2, rows.map((_, n) => n + 3)]);
   });
 
   for (const others of [
@@ -318,7 +383,7 @@ describe('order-saga stock, with counts and files,', () => {
       ['groups', '<A>;Mug;<2.000>\n<>;Cup;<1.234,50>', { A: 2_000 }, /are read as 2000,/],
       ['a fraction', '<A>;Mug;<1.5>', {}, /whole number/],
       ['rows without a count', '<A>;Mug;<1>\n<B>;Cup;<>\n<C>;Tee;<parent>', { A: 1 }, /^$/],
-      ['a moved count', '<A>;Plates; 6;<40>\n<B>;Cup;<3>', { A: 6, B: 3 }, /If you meant 40/],
+      ['a moved count', '<A>;Plates; 6;<40>\n<B>;Cup;<3>', {}, /If you meant 40/],
     ] as const) {
       it(`reads ${what} as without the wrapping`, async () => {
         const file = `sku;name;available;note\n${rows}`;
@@ -356,14 +421,14 @@ describe('order-saga stock, with counts and files,', () => {
 
     it('suspects no split count beside a wrapped cell', async () => {
       const beside = await load('sku,available,bin\nA,1,="007"\nB,="1",007');
-      const beforeSeparator = await load('available,sku\n5,="010",');
+      const beforeSeparator = await load('available,sku\n5,="010",\n6,C,');
 
       assert.deepEqual([beside.err, beforeSeparator.err], ['', '']);
-      assert.deepEqual(await available(), { A: 1, B: 1, '010': 5 });
+      assert.deepEqual(await available(), { A: 1, B: 1, '010': 5, C: 6 });
     });
 
-    it('warns of stray quotes that give a SKU the count of a later row', async () => {
-      const { err } = await load('sku,name,available\nA,"Best mug,5\nB,Pipe 12",="7"');
+    it('rejects stray quotes that give a SKU the count of a later row', async () => {
+      const err = await rejected('sku,name,available\nA,"Best mug,5\nB,Pipe 12",="7"');
 
       assert.match(err, /line 2 .*a quote opens a cell that ends on line 3/);
     });
@@ -390,6 +455,7 @@ describe('order-saga stock, with counts and files,', () => {
       ['a separator that leaves no count', '="W1",="Bowl, red",="",="70"'],
       ['a separator in the SKU', '="W1, red",="Bowl",="6",="70"'],
       ['a separator in the count', '="W1",="Bowl",="6",="1,000"'],
+      ['a separator after the count', '="W1",="Bowl",="6",="70",="red, large"'],
       ['a line break in a name', '="W1",="Bowl\nred",="6",="70",="5"'],
     ] as const) {
       it(`rejects a row with ${what}`, async () => {
@@ -405,16 +471,6 @@ describe('order-saga stock, with counts and files,', () => {
         }
       });
     }
-
-    it('takes the lines of a cut cell after the count for no rows, and checks the next row', async () => {
-      const file =
-        'sku,name,price,qty,note,tags\nW1,Bowl,6,70,="Wash\nby hand\nonly",="red, large"';
-
-      await load(file, '--available-column', 'qty');
-      const { err } = await load(`${file}\nW2,="Cup, red",6,70`, '--available-column', 'qty');
-
-      assert.deepEqual([err.match(/line \d+/g), await available()], [['line 5'], { W1: 70 }]);
-    });
 
     it('checks the row after a cell that is never closed', async () => {
       const { err } = await load(
@@ -432,7 +488,6 @@ describe('order-saga stock, with counts and files,', () => {
     });
 
     for (const [what, row] of [
-      ['a cut cell after the SKU and the count', '="W1",="Bowl",="70",="red, large"'],
       ['a name whose = was removed', '="W1","Bowl, red",="70"'],
       ['a wrapped name that CSV has quoted', '="W1","=""Bowl,\nred""",="70"'],
       ['a formula that CSV has quoted', '="W1","=""Bowl ""&F2",="70"'],
@@ -440,7 +495,7 @@ describe('order-saga stock, with counts and files,', () => {
       ['an empty name', '="W1",="",="70",Pipe 12"'],
     ] as const) {
       it(`imports a row with ${what}`, async () => {
-        const { err } = await load(`sku,name,available,note,bin\n${row}`);
+        const { err } = await load(`sku,name,available,note\n${row}`, '--sku-column', 'sku');
 
         assert.deepEqual([err, await available()], ['', { W1: 70 }]);
       });
@@ -457,7 +512,7 @@ describe('order-saga stock, with counts and files,', () => {
       it(`drops it with ${flags[0]}, and keeps any other apostrophe`, async () => {
         const file = `sku,available\n'70312,1\n"'0088",2\n'80S-TEE,3\n'1.5,4\n="'9",5`;
 
-        const { err } = await load(file, ...flags);
+        const { err } = await load(file, ...flags, ACCEPT);
 
         assert.deepEqual(err.match(/line \d+/g), ['line 6']);
         assert.deepEqual(await available(), {
@@ -475,10 +530,11 @@ describe('order-saga stock, with counts and files,', () => {
     });
 
     it('warns for as long as a SKU that was stored with it has stock', async () => {
-      const warning = /^warning: line 2 .* second SKU beside the known "'70312".*\n$/;
+      const warning = /^warning: line 2 .* does not set the known "'70312".*\n$/;
       await put([{ sku: "'70312", available: 5 }]);
 
-      assert.match((await loadExport("'70312,3")).err, warning);
+      assert.equal((await loadExport("'70312,3")).exitCode, 2);
+      await put([{ sku: '70312', available: 3 }]);
       assert.match((await loadExport("'70312,2")).err, warning);
       assert.deepEqual(await available(), { "'70312": 5, 70312: 2 });
 
@@ -487,8 +543,8 @@ describe('order-saga stock, with counts and files,', () => {
     });
   });
 
-  it('warns if the end of a count has become the SKU', async () => {
-    assert.match((await load('available,sku,name\n1,000,B')).err, /line 2.*If you meant 1,000/);
+  it('rejects a row in which the end of a count has become the SKU', async () => {
+    assert.match(await rejected('available,sku,name\n1,000,B'), /line 2.*If you meant 1,000/);
   });
 
   it('sets the available units, whatever was sold before', async () => {
@@ -499,6 +555,82 @@ describe('order-saga stock, with counts and files,', () => {
 
     assert.equal(ran.out, 'A: 10 on hand, 6 reserved, 4 available\n');
     assert.deepEqual([(await reserve(4, 'A')).status, (await reserve(1, 'A')).status], [201, 422]);
+  });
+
+  it('asks which count is meant if units are reserved', async () => {
+    await stock('set', 'DESK', '30');
+    await reserve(28, 'DESK');
+
+    const { exitCode, err } = await stock('set', 'DESK', '25');
+    const both = await stock('set', 'DESK', '25', '--available', '--on-hand');
+
+    assert.match(err, /--available leaves 25 to sell.*--on-hand .* leaves 0 to sell/s);
+    assert.deepEqual([exitCode, both.exitCode, await available()], [2, 2, { DESK: 2 }]);
+    await stock('set', 'DESK', '33', '--on-hand');
+    assert.deepEqual(await available(), { DESK: 5 });
+  });
+
+  for (const flags of [['--csv'], []]) {
+    it(`does not offer again what was sold since "list ${flags.join('')}"`, async () => {
+      await load('sku,available\nA,5\nB,4');
+      await reserve(2, 'A');
+      const file = (await stock('list', ...flags)).out;
+      await reserve(3, 'A');
+
+      const [dry, real, again] = [
+        await load(file, '--dry-run'),
+        await load(file),
+        await load(file),
+      ];
+
+      for (const { out } of [dry, real, again])
+        assert.match(out, /^Units reserved since .*: 3, from 1 of .*\n.*0 changed, 2 unchanged/);
+      assert.deepEqual(await available(), { A: 0, B: 4 });
+    });
+  }
+
+  it('subtracts a rise in reserved units, adds no fall, and sets a count without them', async () => {
+    await load('sku,available\nRISE,9\nOVER,9\nFALL,9\nEMPTY,9');
+    await reserve(4, 'RISE', 'OVER', 'FALL', 'EMPTY');
+    const file =
+      'sku,available,order_saga_reserved\nRISE,20,r1\nOVER,1,r0\nFALL,2,r7\nEMPTY,3,\nNEW,6,r2';
+
+    const dry = jsonOf(await load(file, '--dry-run', '--json'));
+    const real = jsonOf(await load(file, '--json'));
+
+    assert.deepEqual(real['reduced'], { skus: 2, units: 7 });
+    assert.deepEqual(dry, { ...real, dryRun: true, changes: dry['changes'] });
+    assert.deepEqual(await available(), { RISE: 17, OVER: 0, FALL: 2, EMPTY: 3, NEW: 6 });
+    assert.equal(jsonOf(await stock('get', 'OVER', '--json'))['onHand'], 1);
+  });
+
+  it('subtracts a reservation that commits while an export waits for its row', async () => {
+    await load('sku,available\nA,10');
+    const file = (await stock('list', '--csv')).out;
+    const order = await inventory.pool.connect();
+    await order.query('begin; update stock set reserved = 3');
+    const importing = load(file.replace('A,10', 'A,20'));
+    await until(async () => (await lockWaiters(inventory.pool)) === 1);
+
+    await order.query('commit');
+    order.release();
+
+    assert.match((await importing).out, /subtracted: 3,/);
+    assert.deepEqual(await available(), { A: 17 });
+  });
+
+  it('prints every changed count in a dry run, and counts most new SKUs', async () => {
+    const rows = (name: string, units: number) =>
+      Array.from({ length: 30 }, (_, index) => `${name}${index},${units}\n`).join('');
+    await load(`sku,available\n${rows('A', 1)}${rows('B', 1)}`);
+
+    const { out } = await load(
+      `sku,available\n${rows('N', 1)}${rows('A', 2)}${rows('B', 1)}`,
+      '--dry-run',
+    );
+
+    assert.equal(out.match(/^[A-Z](?=\d)/gm)?.join(''), 'A'.repeat(30) + 'N'.repeat(20));
+    assert.match(out, /and 10 more new.*\n.*30 new, 30 changed, 30 unchanged/);
   });
 
   it('counts a reservation that commits while a count waits for its row', async () => {
@@ -572,10 +704,14 @@ describe('order-saga stock, with counts and files,', () => {
       await put(skus.map((sku, index) => ({ sku, available: index })));
       const before = await available();
       const { out } = await stock('list', ...flags);
+      const same = await load(out);
       await inventory.pool.query('delete from stock');
+      await load(out, ACCEPT);
 
-      assert.match((await load(out)).err, /^warning: line \d+ \("a,b"\): .* has a comma.*\n$/);
-
+      assert.deepEqual(
+        [same.err, same.out],
+        ['', `Imported: 0 new, 0 changed, ${skus.length} unchanged.\n`],
+      );
       assert.equal(Object.keys(before).length, skus.length);
       assert.deepEqual(await available(), before);
       assert.doesNotMatch(out, /(?:^|[,;\t])[\s"]*[=+@-]/m);
@@ -586,8 +722,8 @@ describe('order-saga stock, with counts and files,', () => {
   for (const [what, content] of Object.entries({
     'semicolons and Windows line ends': '\ufeffsep=;\r\nSKU;Available\r\nCAFÉ;1.200,00\r\n007;0,0',
     'tabs in UTF-16': Buffer.from(`\ufeff${CLEAN.replaceAll(',', '\t')}`, 'utf16le'),
-    'empty cells between tabs': 'name\tsku\tnote\tavailable\n\t"CAFÉ"\t\t1200\n\t007\t\t0\t',
-    'Windows-1252': Buffer.from(CLEAN, 'latin1'),
+    'empty cells between tabs': 'name\tsku\tnote\tavailable\n\t"CAFÉ"\t\t1200\n\t007\t\t0',
+    'a long title': 'Count\n'.repeat(200) + CLEAN,
     'a title and empty rows':
       'Count, "May"; sku\n,,\n\nsku,available,\n\nCAFÉ,1 200,\n,,\n007,0,\n',
     'other columns': 'Available ,Name, SKU\n1200,"two\nlines", CAFÉ \n0,12" pipe,="007"\n',
@@ -601,44 +737,43 @@ describe('order-saga stock, with counts and files,', () => {
     });
   }
 
-  it('detects Shift JIS and the signs of Windows-1252, and takes any other encoding by name', async () => {
-    const bytes = (sku: string) => Buffer.from(`sku,available\n${sku},1`, 'latin1');
-
-    await load(bytes('\x83\x79\x83\x93'));
-    await load(bytes('5\x80'));
-    const unclear = await load(bytes('\xf7\xe0\xe9'));
-    await load(bytes('\xf7\xe0\xe9'), '--encoding', 'windows-1251');
-
-    assert.match(unclear.err, /line 2 .*--encoding/);
-    assert.deepEqual(await available(), { ペン: 1, '5€': 1, чай: 1 });
-  });
-
-  for (const [encoding, bytes, sku, garbled] of [
-    ['windows-1250', 'TRI\xc8KO-M;Tri\xe8ko \xe8ern\xe9', 'TRIČKO-M', 'TRIÈKO-M'],
-    ['windows-1251', '\xca\xd0-100;\xca\xf0\xf3\xe6\xea\xe0', 'КР-100', 'ÊÐ-100'],
+  for (const [encoding, bytes, sku] of [
+    ['windows-1250', '\xc8AJ-1', 'ČAJ-1'],
+    ['windows-1251', '\xca\xd0-100', 'КР-100'],
+    ['windows-1252', '5\x80', '5€'],
+    ['shift_jis', '\x83\x79\x83\x93', 'ペン'],
+    ['euc-kr', '\x8c\x63', '똠'],
+    ['big5', '\x87\x40', '䏰'],
   ] as const) {
-    it(`warns of the new SKU that a wrong guess makes of ${encoding}`, async () => {
-      await put([{ sku, available: 5 }]);
-      const file = Buffer.from(`sku;name;available\nMUG;Mug;1\n${bytes};0`, 'latin1');
+    it(`reads a SKU in ${encoding} only with --encoding`, async () => {
+      await put([{ sku, available: 9 }]);
+      const file = Buffer.from(`sku,available\n${bytes},0`, 'latin1');
 
-      const named = await load(file, '--encoding', encoding, '--dry-run');
-      const guessed = await load(file);
+      assert.match(await rejected(file, ACCEPT), /line 2 .*invalid bytes.*--encoding/);
+      const { err } = await load(file, '--encoding', encoding);
 
-      assert.deepEqual([named.err, named.out.includes(`${sku}: 5 → 0`)], ['', true]);
-      assert.deepEqual([guessed.exitCode, guessed.err.match(/line \d+/g)], [0, ['line 3']]);
-      assert.match(guessed.err, new RegExp(`warning: line 3 \\("${garbled}"\\).*--encoding`));
+      assert.deepEqual([err, await available()], ['', { [sku]: 0 }]);
     });
   }
 
-  it('imports a French file, and warns of each SKU with an accent while it is new', async () => {
-    const rows = Array.from({ length: 25 }, (_, index) => `CAFÉ-${index};3\n`).join('');
-    const file = Buffer.from(`sku;available\n${rows}`, 'latin1');
+  it('rejects invalid bytes in a count or a needed name, and ignores them elsewhere', async () => {
+    const bytes = (text: string) => Buffer.from(text, 'latin1');
 
-    const [first, second] = [await load(file), await load(file)];
+    assert.match(await rejected(bytes('sku,available\nA,1\xa0200')), /line 2 .*--encoding/);
+    assert.match(
+      await rejected(bytes('\nRéf,available\nA,1'), '--sku-column', 'Réf'),
+      /line 2 .*--encoding/,
+    );
+    const { err } = await load(bytes('sku,libellé,available\nA,Café,1'));
 
-    assert.equal(first.err.match(/warning: line \d+ \("CAFÉ-/g)?.length, 25);
-    assert.doesNotMatch(second.err, /warning/);
-    assert.equal((await available())['CAFÉ-24'], 3);
+    assert.deepEqual([err, await available()], ['', { A: 1 }]);
+  });
+
+  it('prefers a byte order mark to --encoding, and rejects an unknown encoding', async () => {
+    assert.match(await rejected(CLEAN, '--encoding', 'ansi'), /--encoding ansi is unknown/);
+    await load(`\ufeff${CLEAN}`, '--encoding', 'windows-1250');
+
+    assert.deepEqual(await available(), { CAFÉ: 1_200, '007': 0 });
   });
 
   for (const [rows, says] of [
@@ -668,7 +803,7 @@ describe('order-saga stock, with counts and files,', () => {
     ['', /no header row/],
     ['sku,quantity\nA,1', /no header row with the columns sku and available/],
     ['sku,available,Available\nA,1,2', /line 1: two columns are named available/],
-    ['PK\x03\x04', /Save it as CSV/],
+    ['PK\x03\x04', /save it as CSV/],
   ] as const) {
     it(`rejects the file ${JSON.stringify(content)}`, async () => {
       assert.match((await load(content)).err, says);
@@ -685,29 +820,42 @@ describe('order-saga stock, with counts and files,', () => {
     ['CAFÉ', 'CAFE\u0301'],
     ['0042', '42'],
     ['42', "'0042"],
+    ['MUG 5', 'MUG5'],
+    ["O'NEIL", 'ONEIL'],
+    ['1234', '1.234'],
+    ['1.10', '1.1'],
   ] as const) {
-    it(`imports "${written}" as written, and names the known "${known}"`, async () => {
+    it(`rejects the new SKU "${written}" beside "${known}", unless it is accepted`, async () => {
       await put([{ sku: known, available: 5 }]);
+      const file = `sku,available\n\n"${written}",0`;
 
-      for (const flags of [['--dry-run'], ['--json']]) {
-        const { exitCode, err } = await load(`sku,available\n\n"${written}",0`, ...flags);
+      for (const flags of [[], ['--dry-run']])
+        assert.match(await rejected(file, ...flags), /^line 3 .* looks like the known/m);
+      await load(file, ACCEPT);
 
-        assert.match(err, new RegExp(`^warning: line 3 .* known "${known}".*\n$`));
-        assert.equal(exitCode, 0);
-      }
       assert.deepEqual(await available(), { [known]: 5, [written]: 0 });
     });
   }
 
-  it('warns about similar SKUs in one file only while they are new', async () => {
+  it('shows an invisible difference as code points', async () => {
+    await put([{ sku: 'CAFÉ', available: 5 }]);
+
+    const err = await rejected('sku,available\nCAFE\u0301,0\nCAFÉ\u200b,0');
+
+    assert.ok(err.includes(String.raw`"CAFE\u{301}" looks like the known "CAF\u{c9}"`), err);
+    assert.ok(err.includes(String.raw`"CAFÉ\u{200b}" looks like the known "CAFÉ"`), err);
+  });
+
+  it('rejects similar SKUs in one file only while they are new', async () => {
     const file = "sku,available\n0042,1\n42,2\n'7,3";
 
-    assert.match((await load(file)).err, /line 3 .*"0042" on line 2.*\n.*line 4 .*apostrophe/);
+    assert.match(await rejected(file), /line 3 .*"0042" on line 2.*\n.*line 4 .*apostrophe/);
+    await load(file, ACCEPT);
     assert.equal((await load(file)).err, '');
   });
 
   it('warns again about an apostrophe that an earlier import has stored', async () => {
-    await load("sku,available\n'40117,1\n40117,1");
+    await load("sku,available\n'40117,1\n40117,1", ACCEPT);
 
     assert.match((await load("sku,available\n'40117,0")).err, /known "40117"/);
     assert.equal((await load('sku,available\n40117,0')).err, '');
@@ -715,7 +863,7 @@ describe('order-saga stock, with counts and files,', () => {
 
   for (const [content, lines] of [
     ['sku,available,name\nA,1,000', ['line 2']],
-    ['sku,available,name,note\nB,2,Mug\nA,1,250,Pen\nC,3,1984', ['line 3']],
+    ['sku,available,name,note\nB,2,Mug,\nA,1,250,Pen\nC,3,1984,', ['line 3']],
     ['sku,available,price\nA,1,000\nB,2,250', ['line 2']],
     ['sku,available,Preis\nA,1,250\nB,2,99', null],
     ['sku;available;name\nA;1;000', null],
@@ -724,7 +872,10 @@ describe('order-saga stock, with counts and files,', () => {
     it(`suspects a split count on ${lines?.[0] ?? 'no line'} of ${JSON.stringify(content)}`, async () => {
       const { err } = await load(content);
 
-      assert.deepEqual([err.match(/line \d+/g), (await available())['A']], [lines, 1]);
+      assert.deepEqual(
+        [err.match(/line \d+/g), (await available())['A']],
+        [lines, lines ? undefined : 1],
+      );
     });
   }
 
@@ -734,10 +885,24 @@ describe('order-saga stock, with counts and files,', () => {
     assert.match((await load(`sku,available\n${rows}"B`)).err, /more than 250000 rows/);
   });
 
-  it('counts empty rows as lines only, and meets a late quote or encoding', async () => {
+  it('rejects a file above the size limit, and a row that does not end', async () => {
+    const file = join(folder, 'large.csv');
+    await writeFile(file, 'sku,available\n"A,1\n');
+    await truncate(file, 120_000_001);
+
+    const { exitCode, err } = await stock('import', file);
+
+    assert.deepEqual([exitCode, /larger than 120 MB/.test(err)], [2, true]);
+    assert.match(
+      await rejected(`sku,available\nA,1\n"${'B,1\n'.repeat(1_500_000)}`),
+      /line 3: a quote is not closed .* over 5000000 characters/,
+    );
+  });
+
+  it('counts empty rows as lines only, and meets a late quote', async () => {
     const empty = '\r\n,,\r\n'.repeat(130_000);
 
-    const { err } = await load(Buffer.from(`sku,available\nA,1\n${empty}a,2\n1" É,3`, 'latin1'));
+    const { err } = await load(`sku,available\nA,1\n${empty}a,2\n1" É,3`, ACCEPT);
 
     assert.match(err, /line 260003 \("a"\)/);
     assert.deepEqual(await available(), { A: 1, a: 2, '1" É': 3 });
@@ -752,16 +917,16 @@ describe('order-saga stock, with counts and files,', () => {
       const file = `Handle,${sku},${count}\nmug,MUG,4\nmug,,\n,,\ncard," ",7\n`;
       const flags = ['--sku-column', sku, '--available-column', count.toUpperCase()];
 
-      const rejected = await load(file);
+      const plain = await load(file);
       const imported = await load(file, ...flags);
 
-      assert.match(rejected.err, /--sku-column NAME and --available-column NAME/);
+      assert.match(plain.err, /--sku-column NAME and --available-column NAME/);
       assert.equal(
         imported.out,
         'Imported: 1 new, 0 changed, 0 unchanged, 2 skipped without a SKU.\n',
       );
       assert.equal(jsonOf(await load(file, ...flags, '--json'))['skipped'], 2);
-      assert.deepEqual([rejected.exitCode, await available()], [2, { MUG: 4 }]);
+      assert.deepEqual([plain.exitCode, await available()], [2, { MUG: 4 }]);
     });
   }
 

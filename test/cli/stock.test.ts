@@ -19,7 +19,7 @@ describe('order-saga stock', () => {
     const placed = await stack.post({ userId: 'ada', amount: 1, items: [{ sku, quantity: 2 }] });
 
     const read = await command(local, ['stock', 'get', sku, '--json']);
-    const lowered = await command(local, ['stock', 'set', sku, '0']);
+    const lowered = await command(local, ['stock', 'set', sku, '0', '--on-hand']);
 
     assert.equal(placed.status, 201);
     assert.deepEqual(jsonOf(read), { sku, onHand: 3, reserved: 2, available: 1 });
@@ -46,9 +46,9 @@ describe('order-saga stock', () => {
 
   for (const [args, exitCode, says] of [
     [['get', 'UNKNOWN'], 3, /no stock record for "UNKNOWN"/],
-    [['set', 'A', '1.5'], 2, /'on-hand'.* from 0 to 1000000000/],
-    [['set', 'A', '-1'], 2, /'on-hand'.* from 0 to 1000000000/],
-    [['set', 'A', '1000000001'], 2, /'on-hand'.* from 0 to 1000000000/],
+    [['set', 'A', '1.5'], 2, /'units'.* from 0 to 1000000000/],
+    [['set', 'A', '-1'], 2, /'units'.* from 0 to 1000000000/],
+    [['set', 'A', '1000000001'], 2, /'units'.* from 0 to 1000000000/],
     [['set', '..', '1'], 2, /'sku'.* 1 to 255 characters/],
     [['get', 'x'.repeat(256)], 2, /'sku'.* 1 to 255 characters/],
   ] as const) {

@@ -149,12 +149,12 @@ describe('order-saga, with its streams and certificates,', () => {
   });
 
   it('refuses a stock file from a pipe that never ends', async () => {
-    const script = `(echo sku,available; seq -f 'A%.0f,1' 300000; yes B,1) | "$0" stock import -`;
+    const script = `(echo sku,available; yes B,1) | "$0" stock import -`;
     const options = { cwd, env: { ...env, INVENTORY_URL: env['ORDER_SAGA_URL'] } };
 
     const { exitCode, stderr } = await runProcess('sh', ['-c', script, BIN], options);
 
-    assert.match(stderr, /more than 250000 rows/);
+    assert.match(stderr, /larger than 120 MB/);
     assert.equal(exitCode, 2);
   });
 });

@@ -1,30 +1,37 @@
-/** How a stock file writes a SKU. */
+/** How a stock file writes a SKU, and any cell that a spreadsheet must keep as text. */
 import { ORDER_LIMITS } from '../../domain/limits.js';
 import { escapeFormulas, unescapeFormulas } from '../formulas.js';
+import { ENCODING_ADVICE } from './text-file.js';
 
 /** What a spreadsheet makes of a long number, adds below a table or cannot decode. An apostrophe before it marks a real SKU. */
-const SUSPECT =
+const ARTEFACT =
   /^'*(?:\d(?:[.,]\d+)?E\+\d+|(?:grand )?totals?:?|#(?:N\/A|REF!|VALUE!|NAME\?))$|\ufffd/i;
 
-/** Accents and a few signs among ASCII. Another code page read as this one gives longer runs, or other signs. */
-const LOOKS_WESTERN = /^(?=.*[a-z0-9])(?:[ -~]|[À-ÿŒœŠšŽž€°½®™–’]{1,2}(?![^ -~]))*$/i;
+export interface SkuCell {
+  readonly sku: string;
+  /** Whether a spreadsheet seems to have made the cell. */
+  readonly isArtefact: boolean;
+  /** Whether Shopify's apostrophe was removed. Shopify writes 70312 as '70312, to keep it text. */
+  readonly wasMarked: boolean;
+}
 
-export const cellOf = (sku: string): string => (SUSPECT.test(sku) ? "'" : '') + escapeFormulas(sku);
+export const cellOf = (sku: string): string =>
+  (ARTEFACT.test(sku) ? "'" : '') + escapeFormulas(sku);
 
-/**
- * @param wasWrapped whether the file has the cell as `="…"`, which no spreadsheet makes by accident.
- * @throws Error that says what to fix.
- */
-export function skuIn(cell: string, mustLookWestern: boolean, wasWrapped: boolean): string {
+/** Exports wrap a cell as in ="007". CSV does not count that as quoting. */
+export const unwrapped = (cell: string): string => cell.replace(/^="(.*)"$/, '$1');
+
+/** @throws Error that says what to fix. */
+export function skuIn(cell: string, unmarksNumbers: boolean): SkuCell {
   const { skuLength } = ORDER_LIMITS;
-  const isSuspect = !wasWrapped && SUSPECT.test(cell);
-  const isMarked = isSuspect && cell.startsWith("'");
-  const isForeign = mustLookWestern && /[^ -~]/.test(cell) && !LOOKS_WESTERN.test(cell);
-  if (isForeign || cell.includes('\0') || (cell.includes('\ufffd') && !isMarked))
-    throw new Error('the encoding is unclear. Save the file as UTF-8, or pass --encoding');
-  if (isSuspect && !isMarked)
-    throw new Error(`a spreadsheet seems to have made this. If it is a SKU, write '${cell}`);
-  const sku = unescapeFormulas(isMarked ? cell.slice(1) : cell);
-  if (sku !== '' && Array.from(sku).length <= skuLength) return sku;
-  throw new Error(`sku must have 1 to ${skuLength} characters`);
+  const text = unwrapped(cell);
+  const looksMade = text === cell && ARTEFACT.test(cell);
+  const isEscaped = looksMade && cell.startsWith("'");
+  if (cell.includes('\0') || (cell.includes('\ufffd') && !isEscaped))
+    throw new Error(`the SKU has invalid bytes. ${ENCODING_ADVICE}`);
+  const wasMarked = unmarksNumbers && /^'\d+$/.test(cell);
+  const sku = unescapeFormulas(isEscaped || wasMarked ? text.slice(1) : text);
+  if (sku === '' || Array.from(sku).length > skuLength)
+    throw new Error(`sku must have 1 to ${skuLength} characters`);
+  return { sku, isArtefact: looksMade && !isEscaped, wasMarked };
 }

@@ -4,7 +4,8 @@ import { STOCK_LIMITS } from '../../domain/limits.js';
 import { integer, sku } from '../arguments.js';
 import { withJson } from '../command.js';
 import type { Run } from '../command.js';
-import type { ImportOptions } from './stock.js';
+import type { ImportOptions } from './import.js';
+import type { SetOptions } from './stock.js';
 
 export function addStockCommands(program: Command, run: Run): void {
   const load = () => import('./stock.js');
@@ -25,20 +26,28 @@ Examples:
     .description('Show how many units are on hand, reserved and available.')
     .argument('<sku>', 'as orders name it', sku)
     .action((name: string, options: object) =>
-      run(options, async (context) => (await load()).stock(context, name)),
+      run(options, async (context) => (await load()).getStock(context, name)),
     );
   withJson(stocks.command('set'))
     .description('Set the units on hand or available, and create the SKU if it is new.')
     .argument('<sku>', 'as orders name it', sku)
-    .argument('<on-hand>', 'includes all units that were sold', integer(0, STOCK_LIMITS.units))
+    .argument(
+      '<units>',
+      'if units are reserved, say which count it is',
+      integer(0, STOCK_LIMITS.units),
+    )
     .option(
       '--available',
       'the number is what can be sold now, without units that are sold but not yet shipped',
     )
-    .action((name: string, units: number, options: { available?: boolean }) => {
-      const body = options.available ? { available: units } : { onHand: units };
-      return run(options, async (context) => (await load()).stock(context, name, body));
-    });
+    .addOption(
+      new Option('--on-hand', 'the number is the total, with every unit that was sold').conflicts(
+        'available',
+      ),
+    )
+    .action((name: string, units: number, options: SetOptions) =>
+      run(options, async (context) => (await load()).setStock(context, name, units, options)),
+    );
   withJson(stocks.command('list'))
     .description('List every SKU, in a form that "stock import" accepts.')
     .addOption(new Option('--csv', 'print CSV for a spreadsheet').conflicts('json'))
@@ -47,16 +56,26 @@ Examples:
     );
   withJson(stocks.command('import'))
     .description('Set what is available of each SKU in a file. It applies all rows or none.')
-    .argument('<file>', 'CSV with the columns sku and available; - for standard input')
+    .argument(
+      '<file>',
+      `CSV with the columns sku and available, up to ${STOCK_LIMITS.fileBytes / 1e6} MB; - for standard input`,
+    )
     .option('--dry-run', 'show the changes, and apply none')
-    .option('--encoding <name>', 'such as shift_jis or windows-1250; default: detected')
+    .option('--encoding <name>', 'such as shift_jis or windows-1250; default: utf-8')
     .option('--sku-column <name>', 'the column of the SKUs; default: sku')
     .option('--available-column <name>', 'the column of the counts; default: available')
+    .option('--sum-rows', 'add up the rows of a SKU, such as one for each warehouse')
+    .option('--accept-doubtful', 'import the SKUs and rows that only look wrong')
     .addHelpText(
       'after',
-      '\nWith either column option, rows without a SKU are skipped and counted.\nWith --available-column, a negative count is imported as 0.',
+      `
+For a file from "stock list", the units that were reserved since then are subtracted.
+With either column option, rows may be shorter than the header, and those without a SKU are skipped.
+With --available-column, rows without a count are skipped, and a negative count is imported as 0.`,
     )
     .action((file: string, options: ImportOptions) =>
-      run(options, async (context) => (await load()).importStock(context, file, options)),
+      run(options, async (context) =>
+        (await import('./import.js')).importStock(context, file, options),
+      ),
     );
 }

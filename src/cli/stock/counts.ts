@@ -2,185 +2,173 @@
 import { STOCK_LIMITS } from '../../domain/limits.js';
 import type { Count } from '../../services/inventory/stock-import.js';
 import { reasonOf } from '../../util/reason-of.js';
-import { skuIn } from './cells.js';
+import { skuIn, unwrapped } from './cells.js';
+import type { SkuCell } from './cells.js';
+import { createDoubtFinder } from './doubtful-rows.js';
 import { findingLines, shown } from './findings.js';
 import type { Finding } from './findings.js';
-import { createShiftedCountFinder } from './shifted-counts.js';
-import { createSplitCountFinder } from './split-counts.js';
-import { columnName } from './spreadsheet.js';
-import type { Header, Row, RowReader } from './spreadsheet.js';
-import { swallowedRows } from './swallowed-rows.js';
-import { explainAmbiguous, isNegative, noteSeparators, unitsIn } from './units.js';
+import { checkShape, unevenRows } from './row-shape.js';
+import { columnName, readRows } from './spreadsheet.js';
+import type { Header, Row } from './spreadsheet.js';
+import { isNegative, noteSeparators, unitsIn } from './units.js';
 import type { Separators } from './units.js';
-import { createCutFinder, unwrapped } from './wrapped-cells.js';
 
-export interface CountRow extends Count {
-  readonly line: number;
-  /** Whether the file has an apostrophe before the SKU's digits, which is no part of the SKU. */
-  readonly wasMarked: boolean;
+export interface TableOptions {
+  readonly skuColumn?: string;
+  readonly availableColumn?: string;
+  readonly sumRows?: boolean;
 }
 
-/** A row whose count is still text, because a later cell of its column may decide how to read it. */
-interface UnreadRow extends Omit<CountRow, 'available'> {
-  readonly count: string;
+export interface CountRow extends Count, SkuCell {
+  readonly line: number;
 }
 
 export interface Counts {
+  /** One for each SKU. */
   readonly rows: readonly CountRow[];
-  readonly warnings: readonly Finding[];
+  readonly doubts: readonly Finding[];
   /** The warnings about negative counts, which are imported as 0. */
   readonly negatives: readonly Finding[];
   /** How counts such as 2.000 were read, and why. Empty if there are none. */
   readonly ambiguity: string;
-  /** How many rows have no SKU. Undefined if such a row is an error. */
-  readonly withoutSku: number | undefined;
-  /** How many rows have a SKU, but no count. */
-  readonly withoutCount: number;
+  /** How many rows were left out. Undefined if such a row is an error. */
+  readonly skipped: { withoutSku: number; withoutCount: number } | undefined;
 }
 
-interface Layout {
-  readonly skuColumn: string;
-  readonly availableColumn: string;
-  readonly skipsRowsWithoutSku: boolean;
-  readonly skipsRowsWithoutCount: boolean;
-  readonly acceptsNegatives: boolean;
-  readonly unmarksNumbers: boolean;
-  readonly mustLookWestern: boolean;
-}
-
-/** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
-const NO_COUNT = /^(?:|parent|not stocked)$/i;
-
-/** Shopify writes the SKU 70312 as '70312, so that a spreadsheet keeps it as text. */
-const MARKED_NUMBER = /^'\d+$/;
+export const COLUMNS = { sku: 'sku', available: 'available', reserved: 'order_saga_reserved' };
 
 export const COLUMNS_ADVICE =
   'For a shop’s export, pass --sku-column NAME and --available-column NAME. Rows without a SKU are then skipped.';
 
-/** Its `finish` throws an Error that names the bad rows. */
-export function createCountReader(header: Header, layout: Layout): RowReader<Counts> {
+/** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
+const NO_COUNT = /^(?:|parent|not stocked)$/i;
+
+/** @throws Error that names the bad rows. */
+export async function readCounts(
+  text: string,
+  header: Header,
+  options: TableOptions,
+): Promise<Counts> {
+  const { skuColumn = COLUMNS.sku, availableColumn = COLUMNS.available } = options;
+  const namesCount = options.availableColumn !== undefined;
+  const namesColumn = namesCount || options.skuColumn !== undefined;
+  const skuAt = indexOf(header, skuColumn);
+  const countAt = indexOf(header, availableColumn);
+  const reservedAt = indexOf(header, COLUMNS.reserved);
   const names = header.cells.map(columnName);
-  const skuAt = indexOf(header, layout.skuColumn);
-  const countAt = indexOf(header, layout.availableColumn);
-  const findCut = createCutFinder(Math.max(skuAt, countAt));
-  const cutName = findCut(header.cells, header.raw);
-  if (cutName !== undefined) throw new Error(`line ${header.line}: ${explainCut(cutName)}.`);
-  const splitCounts = createSplitCountFinder(header, skuAt, countAt);
-  const shiftedCounts = createShiftedCountFinder(header, skuAt, countAt);
-  const lines = new Map<string, number>();
-  const separators: Separators = { decimals: new Map(), groups: new Map() };
-  const unread: UnreadRow[] = [];
-  const negatives: Finding[] = [];
+  const doubts = createDoubtFinder(header, skuAt, countAt);
+  const separators: Separators = { decimals: new Map(), groups: new Map(), readings: new Map() };
+  /** Counts stay text at first, because a later cell of their column may decide how to read them. */
+  const unread: (Omit<CountRow, 'available'> & { count: string })[] = [];
+  const longRows: { line: number; sku: string; width: number }[] = [];
   const flaws: Finding[] = [];
-  const swallowed: Finding[] = [];
-  let withoutSku = 0;
-  let withoutCount = 0;
+  const negatives: Finding[] = [];
+  const skipped = { withoutSku: 0, withoutCount: 0 };
+  const rows = new Map<string, CountRow>();
+  let shortest: Row | undefined;
 
-  function unreadRow({ line, cells }: Row, values: Row['cells']): UnreadRow {
-    const isSplit = cells.length > names.length && /^\d{3}$/.test(cells[countAt + 1] ?? '');
-    if (isSplit || overflows(cells))
-      throw new Error('the row has more cells than the header. Quote a cell that has a separator');
-    const wasWrapped = values[skuAt] !== cells[skuAt];
-    const wasMarked = layout.unmarksNumbers && MARKED_NUMBER.test(cells[skuAt] ?? '');
-    const cell = (values[skuAt] ?? '').slice(wasMarked ? 1 : 0);
-    const sku = skuIn(cell, layout.mustLookWestern, wasWrapped);
-    const first = lines.get(sku);
-    if (first !== undefined) throw new Error(`the SKU is also on line ${first}. Keep one row`);
-    lines.set(sku, line);
-    return { line, sku, wasMarked, count: values[countAt] ?? '' };
-  }
-
-  function availableIn({ line, sku, count }: UnreadRow): number {
-    if (!layout.acceptsNegatives || !isNegative(count)) return unitsIn(count, separators);
-    negatives.push({ line, sku, text: `available is ${shown(count)}, and is imported as 0` });
-    return 0;
-  }
-
-  const overflows = (cells: Row['cells']): boolean => cells.slice(names.length).some(Boolean);
-
-  function add(row: Row): void {
-    const { line, cells } = row;
-    // The checks for a split count keep the cells as written, because a wrapped cell is whole.
-    const values = cells.map(unwrapped);
-    const [sku = '', count = ''] = [values[skuAt], values[countAt]];
-    swallowed.push(...swallowedRows(row, header, skuAt, countAt));
-    // Joined files repeat the header.
-    if ([skuAt, countAt].every((at) => columnName(cells[at] ?? '') === names[at])) return;
-    const cutCell = findCut(cells, row.raw);
-    // In a row with too many cells or a cut one, the SKU or the count may have moved to another cell.
-    const fits = cells.length <= names.length && cutCell === undefined;
-    if (!overflows(cells)) noteSeparators({ line, cell: count }, separators);
-    if (layout.skipsRowsWithoutSku && sku.trim() === '' && fits) {
-      withoutSku += 1;
-      return;
-    }
-    const lacksCount = NO_COUNT.test(count.trim()) && !hasOtherSeparator(cells);
-    if (layout.skipsRowsWithoutCount && lacksCount && fits) {
-      shiftedCounts.add({ ...row, cells: values });
-      withoutCount += 1;
-      return;
-    }
-    if (unread.length + flaws.length === STOCK_LIMITS.importRows)
-      throw new Error(`It has more than ${STOCK_LIMITS.importRows} rows. Split it.`);
-    splitCounts.add(row);
-    shiftedCounts.add({ ...row, cells: values });
+  function check(line: number, sku: string, read: () => void): void {
     try {
-      if (cutCell !== undefined) throw new Error(explainCut(cutCell));
-      unread.push(unreadRow(row, values));
+      read();
     } catch (error) {
       flaws.push({ line, sku, text: reasonOf(error) });
     }
   }
 
-  function finish(): Counts {
-    const { skipsRowsWithoutSku } = layout;
-    const rows: CountRow[] = [];
-    for (const row of unread) {
-      const { line, sku, wasMarked } = row;
-      try {
-        rows.push({ line, sku, wasMarked, available: availableIn(row) });
-      } catch (error) {
-        flaws.push({ line, sku, text: reasonOf(error) });
-      }
+  function add(row: Row, sku: string): void {
+    const { line, cells } = row;
+    const count = unwrapped(cells[countAt] ?? '');
+    checkShape(row, header, namesColumn);
+    if (cells.length < (shortest?.cells.length ?? Infinity)) shortest = row;
+    if (cells.length > names.length && longRows.length < STOCK_LIMITS.importRows)
+      longRows.push({ line, sku, width: cells.length });
+    noteSeparators(line, count, separators);
+    const lacksSku = namesColumn && sku.trim() === '';
+    // A row such as `MUG;Mug;0` in a file with commas only seems to have no count.
+    const hasOtherSeparator = cells.length === 1 && /[,;\t|]/.test(sku);
+    const lacksCount = namesCount && NO_COUNT.test(count.trim()) && !hasOtherSeparator;
+    doubts.add(row);
+    if (lacksSku) skipped.withoutSku += 1;
+    else if (lacksCount) skipped.withoutCount += 1;
+    else {
+      const reserved = reservedIn(unwrapped(cells[reservedAt] ?? ''));
+      unread.push({ line, count, reserved, ...skuIn(cells[skuAt] ?? '', namesColumn) });
     }
-    if (flaws.length > 0) {
-      const needsAdvice = !skipsRowsWithoutSku && flaws.some(({ sku }) => sku === '');
-      throw new Error(
-        [...findingLines(flaws), ...(needsAdvice ? [COLUMNS_ADVICE] : [])].join('\n'),
-      );
-    }
-    if (rows.length === 0 && withoutCount > 0)
-      throw new Error(
-        `The column ${layout.availableColumn} has no count in any row with a SKU. Check --available-column.`,
-      );
-    if (rows.length === 0 && withoutSku > 0)
-      throw new Error(`The column ${layout.skuColumn} is empty in every row. Check --sku-column.`);
-    return {
-      rows,
-      warnings: [...swallowed, ...splitCounts.finish(), ...shiftedCounts.finish()],
-      negatives,
-      ambiguity: explainAmbiguous(
-        unread.map(({ count }) => count),
-        separators,
-      ),
-      withoutSku: skipsRowsWithoutSku ? withoutSku : undefined,
-      withoutCount,
-    };
   }
 
-  return { add, finish };
+  function availableIn({ line, sku, count }: (typeof unread)[number]): number {
+    // In the format of `stock list`, -2 may be a typo, or be meant as a change.
+    if (!namesCount || !isNegative(count)) return unitsIn(count, separators);
+    negatives.push({ line, sku, text: `available is ${shown(count)}, and is imported as 0` });
+    return 0;
+  }
+
+  check(header.line, '', () => checkShape(header, header, false));
+  if (flaws.length > 0) throw new Error(findingLines(flaws).join());
+  await readRows(text, header, (row) => {
+    // Joined files repeat the header.
+    if ([skuAt, countAt].every((at) => columnName(row.cells[at] ?? '') === names[at])) return;
+    const sku = unwrapped(row.cells[skuAt] ?? '');
+    check(row.line, sku, () => add(row, sku));
+    if (unread.length + flaws.length > STOCK_LIMITS.importRows)
+      throw new Error(
+        `It has more than ${STOCK_LIMITS.importRows} rows. Split it, and keep the rows of a SKU together.`,
+      );
+  });
+  for (const one of unread) {
+    const { line, sku, reserved, isArtefact, wasMarked } = one;
+    check(line, sku, () => {
+      const row = { line, sku, reserved, isArtefact, wasMarked, available: availableIn(one) };
+      const first = rows.get(sku);
+      rows.set(sku, first ? sumOf(first, row, options) : row);
+    });
+  }
+
+  const errors = findingLines([...flaws, ...unevenRows(longRows, shortest ?? header)]);
+  const needsAdvice = !namesColumn && flaws.some(({ sku }) => sku === '');
+  if (errors.length > 0)
+    throw new Error([...errors, ...(needsAdvice ? [COLUMNS_ADVICE] : [])].join('\n'));
+  if (rows.size === 0 && skipped.withoutCount > 0)
+    throw new Error(
+      `The column ${availableColumn} has no count in any row with a SKU. Check --available-column.`,
+    );
+  if (rows.size === 0 && skipped.withoutSku > 0)
+    throw new Error(`The column ${skuColumn} is empty in every row. Check --sku-column.`);
+  return {
+    rows: [...rows.values()],
+    doubts: doubts.finish(),
+    negatives,
+    ambiguity: [...separators.readings.values()].join(' '),
+    skipped: namesColumn ? skipped : undefined,
+  };
 }
 
-const explainCut = (start: string): string =>
-  `a separator or a line break cuts a wrapped cell after ${shown(start)}. Remove the = before that cell`;
+/** The letter keeps the end of a split count, such as 1,028, from passing for reserved units. */
+function reservedIn(cell: string): number | undefined {
+  if (cell.trim() === '') return undefined;
+  const units = Number(/^r(\d+)$/i.exec(cell.trim())?.[1]);
+  if (units <= STOCK_LIMITS.reserved) return units;
+  throw new Error(
+    `${COLUMNS.reserved} must be empty or as "stock list" wrote it, such as r28, not ${shown(cell)}. Write the count without a separator`,
+  );
+}
 
-/** Whether a row uses another separator, such as `MUG;Mug;0` in a file with commas. */
-const hasOtherSeparator = ([first = '', ...rest]: Row['cells']): boolean =>
-  rest.length === 0 && /[,;\t|]/.test(first);
+function sumOf(first: CountRow, row: CountRow, { sumRows }: TableOptions): CountRow {
+  if (!sumRows)
+    throw new Error(
+      `the SKU is also on line ${first.line}. To add up its rows, such as one for each warehouse, pass --sum-rows. Otherwise, remove the wrong row`,
+    );
+  const reserved = first.reserved ?? row.reserved;
+  if (reserved !== (row.reserved ?? reserved))
+    throw new Error(`${COLUMNS.reserved} differs from line ${first.line}. Use one export`);
+  const available = first.available + row.available;
+  if (available <= STOCK_LIMITS.units) return { ...first, available, reserved };
+  throw new Error(`the rows of this SKU must add up to at most ${STOCK_LIMITS.units}`);
+}
 
 function indexOf({ line, cells }: Header, column: string): number {
   const names = cells.map(columnName);
   const index = names.indexOf(columnName(column));
   if (index === names.lastIndexOf(columnName(column))) return index;
-  throw new Error(`line ${line}: two columns are named ${column}.`);
+  throw new Error(`line ${line}: two columns are named ${column}. Rename one.`);
 }

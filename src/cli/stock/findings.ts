@@ -8,7 +8,7 @@ export interface Finding {
 }
 
 /** The report shows as many findings as fit on a screen. */
-const MAX_SHOWN = 20;
+export const MAX_SHOWN = 20;
 
 export function findingLines(findings: readonly Finding[], max = MAX_SHOWN): readonly string[] {
   const lines = findings

@@ -1,32 +1,38 @@
-import type { Count, ImportResult } from '../../services/inventory/stock-import.js';
+/** `stock get`, `set` and `list`. */
 import type { Stock } from '../../services/inventory/stock.js';
 import type { Context } from '../command.js';
-import { EXIT } from '../exit-codes.js';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
 import { allStock, callInventory, inventoryOf } from './inventory.js';
-import { readStockFile, stockCsv, stockTable } from './stock-file.js';
-import type { FileOptions } from './stock-file.js';
-import { warningLines } from './warnings.js';
+import type { Inventory } from './inventory.js';
+import { stockCsv, stockTable } from './stock-file.js';
 
-export interface ImportOptions extends FileOptions {
-  readonly dryRun?: boolean;
+export interface SetOptions {
+  readonly available?: boolean;
+  readonly onHand?: boolean;
 }
 
-/** `stock get` and, with `body`, `stock set`. */
-export async function stock(
+export async function getStock(context: Context, sku: string): Promise<ExitCode> {
+  return show(context, await stockOf(await inventoryOf(context), sku));
+}
+
+export async function setStock(
   context: Context,
   sku: string,
-  body?: Pick<Stock, 'onHand'> | Pick<Stock, 'available'>,
+  units: number,
+  { available, onHand }: SetOptions,
 ): Promise<ExitCode> {
-  const { json, out } = context.terminal;
-  const path = `/stock/${encodeURIComponent(sku)}`;
-  const call = { method: body ? 'PUT' : 'GET', path, body } as const;
   const inventory = await inventoryOf(context);
-  const now = await callInventory<Stock>(inventory, call, 'onHand', body ? undefined : sku);
-  const text = `${sku}: ${now.onHand} on hand, ${now.reserved} reserved, ${now.available} available`;
-  out(json ? JSON.stringify(now) : text);
-  return EXIT.done;
+  // An order that arrives after this check is subtracted from the new total, as if it had come after the command.
+  const reserved = available || onHand ? 0 : await reservedOf(inventory, sku);
+  if (reserved > 0)
+    throw usageError(
+      `${sku} has ${reserved} reserved, so say what ${units} means. Nothing changed.`,
+      `--available leaves ${units} to sell.\n--on-hand counts the reserved units too, and leaves ${Math.max(units - reserved, 0)} to sell.`,
+    );
+  const body = available ? { available: units } : { onHand: units };
+  const call = { method: 'PUT', path: pathOf(sku), body } as const;
+  return show(context, await callInventory<Stock>(inventory, call, 'onHand'));
 }
 
 export async function listStock(context: Context, isCsv: boolean): Promise<ExitCode> {
@@ -37,51 +43,22 @@ export async function listStock(context: Context, isCsv: boolean): Promise<ExitC
   return EXIT.done;
 }
 
-export async function importStock(
-  context: Context,
-  file: string,
-  { dryRun = false, ...options }: ImportOptions,
-): Promise<ExitCode> {
-  const { json, out, note } = context.terminal;
-  const inventory = await inventoryOf(context);
-  const stockFile = await readStockFile(file, options, note);
-  const { rows, withoutSku, withoutCount } = stockFile;
-  const current = await allStock(inventory).catch((error: unknown) => {
-    // Only the warnings need the list, and a shop's own service may have none.
-    if (dryRun || context.interrupted.aborted) throw error;
-    note('warning: the stock cannot be listed, so the rows are not compared with the known SKUs.');
-    return [];
-  });
-  for (const line of warningLines(stockFile, current, dryRun)) note(`warning: ${line}`);
-  const items = rows.map(({ sku, available }) => ({ sku, available }));
-  const call = { method: 'POST', path: '/stock', body: { items } } as const;
-  const result: Preview = dryRun
-    ? preview(items, current)
-    : await callInventory<ImportResult>(inventory, call, 'created');
-  const { created, changed, unchanged, changes = [] } = result;
-  const lines = changes.map(({ sku, from, to }) => `${plain(sku)}: ${from ?? 'new'} → ${to}\n`);
-  const skipped = withoutSku === undefined ? undefined : withoutSku + withoutCount;
-  const skips = [
-    withoutSku ? `, ${withoutSku} skipped without a SKU` : '',
-    withoutCount ? `, ${withoutCount} skipped without a count` : '',
-  ].join('');
-  const summary = `${created} new, ${changed} changed, ${unchanged} unchanged${skips}`;
-  const text = dryRun ? `Dry run, nothing was applied: ${summary}.` : `Imported: ${summary}.`;
-  out(json ? JSON.stringify({ dryRun, ...result, skipped }) : lines.join('') + text);
+const pathOf = (sku: string): string => `/stock/${encodeURIComponent(sku)}`;
+
+const stockOf = (inventory: Inventory, sku: string): Promise<Stock> =>
+  callInventory<Stock>(inventory, { method: 'GET', path: pathOf(sku) }, 'onHand', sku);
+
+async function reservedOf(inventory: Inventory, sku: string): Promise<number> {
+  try {
+    return (await stockOf(inventory, sku)).reserved;
+  } catch (error) {
+    if (error instanceof CommandFailure && error.problem?.['status'] === 404) return 0;
+    throw error;
+  }
+}
+
+function show({ terminal }: Context, now: Stock): ExitCode {
+  const text = `${now.sku}: ${now.onHand} on hand, ${now.reserved} reserved, ${now.available} available`;
+  terminal.out(terminal.json ? JSON.stringify(now) : text);
   return EXIT.done;
-}
-
-interface Preview extends ImportResult {
-  /** Available units. `from` is null for a new SKU, and negative if more are reserved than on hand. */
-  readonly changes?: readonly { sku: string; from: number | null; to: number }[];
-}
-
-function preview(counts: readonly Count[], current: readonly Stock[]): Preview {
-  const before = new Map(current.map(({ sku, onHand, reserved }) => [sku, onHand - reserved]));
-  const changes = counts
-    .map(({ sku, available }) => ({ sku, from: before.get(sku) ?? null, to: available }))
-    .filter(({ from, to }) => from !== to);
-  const created = changes.filter(({ from }) => from === null).length;
-  const unchanged = counts.length - changes.length;
-  return { created, changed: changes.length - created, unchanged, changes };
 }

@@ -15,7 +15,11 @@ const StockBody = Type.Object(
   closed,
 );
 const ListQuery = Type.Object({ after: Type.Optional(Sku) }, closed);
-const Count = Type.Object({ sku: Sku, available: Units }, closed);
+const Reserved = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.reserved });
+const Count = Type.Object(
+  { sku: Sku, available: Units, reserved: Type.Optional(Reserved) },
+  closed,
+);
 const ImportBody = Type.Object(
   { items: Type.Array(Count, { maxItems: STOCK_LIMITS.importRows }) },
   closed,

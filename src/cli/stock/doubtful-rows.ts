@@ -1,0 +1,79 @@
+/** Finds the rows that have the right number of cells, but may not mean what they are read as. */
+import { STOCK_LIMITS } from '../../domain/limits.js';
+import { unwrapped } from './cells.js';
+import type { Finding } from './findings.js';
+import type { Header, Row } from './spreadsheet.js';
+
+/** A count as exports write it. A number with two decimals is more likely a price. */
+const COUNT = /^(?:=")?-?\d+(?:[.,]000)?"?$/;
+
+/** In these columns, a number of three digits is no surprise. */
+const OF_NUMBERS = /price|cost|weight|grams|reserved|committed|incoming|on.?hand|quantity|qty/i;
+
+export function createDoubtFinder(
+  { delimiter, cells: names }: Header,
+  skuAt: number,
+  countAt: number,
+): { add: (row: Row) => void; finish: () => readonly Finding[] } {
+  const doubts: Finding[] = [];
+  /** Rows such as `NAIL,1,250`, which are doubtful unless the next column holds numbers. */
+  const splits: Finding[] = [];
+  /** The first row, if a moved count would explain its extra cells. It is doubtful if it is the only row. */
+  const moves: Finding[] = [];
+  const seen = { rows: 0, longSplits: 0, numbers: false, text: false };
+
+  /** Two stray quotes join rows, which each have all their separators. A real cell of several lines divides them. */
+  function swallowedLines({ cells, raw }: Row): number {
+    if (!cells.some((cell) => /[\r\n]/.test(cell) && cell.includes(delimiter))) return 0;
+    const lines = raw.replaceAll(/^\s*[\r\n]|[\r\n]$/g, '').split(/\r\n?|\n/);
+    const [first = [], ...later] = lines.map((text) => text.split(delimiter));
+    const isRow = (parts: readonly string[]): boolean =>
+      [names.length, first.length].includes(parts.length) &&
+      /^[\s"=]*-?\d/.test(parts[countAt] ?? '');
+    return first.length > Math.max(skuAt, countAt) && later.some(isRow) ? later.length : 0;
+  }
+
+  /** In a name, a space follows the comma. A program that writes one after each separator also does so after the count. */
+  function isSpacedLikeName({ raw }: Row): boolean {
+    const cells = raw.replaceAll(/"[^"]*"/g, '""').split(delimiter);
+    const spaced = cells.map((cell) => /^ \S/.test(cell));
+    return spaced.slice(1, countAt + 1).includes(true) && spaced[countAt + 1] === false;
+  }
+
+  function add(row: Row): void {
+    if (doubts.length > STOCK_LIMITS.importRows) return;
+    const { line, cells } = row;
+    const [count = '', next = ''] = cells.slice(countAt);
+    const sku = unwrapped(cells[skuAt] ?? '');
+    const swallowed = swallowedLines(row);
+    if (swallowed > 0) {
+      const text = `a quote opens a cell that ends on line ${line + swallowed}, so these lines are read as one row. If they are separate rows, remove the quote`;
+      doubts.push({ line, sku, text });
+    }
+    if (sku === '') return;
+    seen.rows += 1;
+    const extra = Math.max(cells.length - names.length, 0);
+    const isSpaced = COUNT.test(next) && isSpacedLikeName(row);
+    const mayBeSplit = delimiter === ',' && (countAt + 1 !== skuAt || next === '000');
+    const isSplit = mayBeSplit && /^\+?[1-9]\d{0,2},\d{3}(?:\.0+)?$/.test(`${count},${next}`);
+    const later = cells.slice(countAt + 1, countAt + 1 + extra).find((cell) => COUNT.test(cell));
+    if (isSpaced || (seen.rows === 1 && later !== undefined && countAt > 0)) {
+      const text = `available is read as ${unwrapped(count) || 'empty'}, but a separator in another cell may have moved it. If you meant ${unwrapped(later ?? next)}, quote that cell`;
+      (isSpaced ? doubts : moves).push({ line, sku, text });
+    }
+    if (isSplit) {
+      const text = `available is read as ${count}. If you meant ${count},${next}, write it without the comma`;
+      (next.startsWith('0') ? doubts : splits).push({ line, sku, text });
+      if (extra > 0) seen.longSplits += 1;
+    } else if (/^-?[\d.]+$/.test(next)) seen.numbers = true;
+    else if (next !== '') seen.text = true;
+  }
+
+  function finish(): readonly Finding[] {
+    const holdsNumbers = OF_NUMBERS.test(names[countAt + 1] ?? '') || (seen.numbers && !seen.text);
+    const areSplit = !holdsNumbers || seen.longSplits === seen.rows;
+    return [...doubts, ...(areSplit ? splits : []), ...(seen.rows === 1 ? moves : [])];
+  }
+
+  return { add, finish };
+}
