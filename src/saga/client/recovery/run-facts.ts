@@ -1,6 +1,5 @@
 /** Reads what one run's history says about a saga's calls. It is the only other record of them besides Postgres. */
 import type { Client } from '@temporalio/client';
-import type { Payload } from '@temporalio/common';
 import {
   actionOfSignal,
   actionsIn,
@@ -25,8 +24,8 @@ import type {
   StepRecord,
   StepResult,
 } from '../../common/index.js';
-import { decodePayload, eventsOf, localActivityOf, timeOf } from '../temporal/history.js';
-import type { HistoryEvent } from '../temporal/history.js';
+import { runEventsOf } from '../temporal/run-events.js';
+import type { Decode, Failure, RunEvent } from '../temporal/run-events.js';
 
 export interface RunFacts {
   readonly steps: readonly StepRecord[];
@@ -48,7 +47,6 @@ export interface RunFacts {
 interface Call {
   readonly name: string;
   readonly field: StateField;
-  readonly activityId: string;
 }
 
 /** The writes whose input has the steps as they are. That of `abortSaga` has them as they would be after an abort. */
@@ -73,7 +71,8 @@ export async function readRunFacts(
    */
   const known = new Map<string, readonly Intervention[]>();
   const actions = new Map<string, OperatorAction>();
-  const open = new Map<string, Call | { readonly activityId: string }>();
+  /** The calls and the writes that have not ended. One that timed out or was cancelled stays, and so is in doubt. */
+  const open = new Map<string, Call | 'write'>();
   const inDoubt = new Set<string>();
   const called = new Set<string>();
   /** The number of local calls, by activity type. */
@@ -82,27 +81,22 @@ export async function readRunFacts(
   let handled: readonly OperatorAction[] = [];
   let reason: string | undefined;
   let isOutdated = false;
-  const decode = (payloads?: Payload[] | null, activityId?: string, index = 0): Promise<unknown> =>
-    decodePayload(client, run.workflowId, payloads?.[index], activityId);
 
-  for await (const event of eventsOf(client, run.workflowId, run.runId)) {
-    if (event === undefined) {
-      for (const { name } of planned) inDoubt.add(name);
-      break;
-    }
-    const started = event.workflowExecutionStartedEventAttributes;
-    const memo = started?.memo?.fields?.['resourceId'];
-    if (memo && (await decode([memo])) !== run.sagaId) return undefined;
-    if (started) isOutdated = isOutdatedInput(await decode(started.input?.payloads));
-    await onScheduled(event);
-    await onEnded(event);
-    await onSignal(event);
-    await onMarker(event);
-    if (event.workflowTaskCompletedEventAttributes) handled = [...actions.values()];
+  for await (const event of runEventsOf(client, run.workflowId, run.runId)) {
+    if (event.kind === 'started') {
+      if (event.sagaId && (await event.sagaId()) !== run.sagaId) return undefined;
+      isOutdated = isOutdatedInput(await event.input());
+    } else if (event.kind === 'lost') for (const { name } of planned) inDoubt.add(name);
+    else if (event.kind === 'scheduled') await onScheduled(event.id, event.type, event.input);
+    else if (event.kind === 'retried') doubt(open.get(event.id));
+    else if (event.kind === 'completed' || event.kind === 'failed') await onEnded(event);
+    else if (event.kind === 'local') await onLocal(event.type, event.result, event.failure);
+    else if (event.kind === 'signal') await onSignal(event.name, event.input, event.at);
+    else handled = [...actions.values()];
   }
   for (const call of open.values()) {
     doubt(call);
-    if ('name' in call) stuck.delete(call.name);
+    if (call !== 'write') stuck.delete(call.name);
   }
   const retriesOf = (name: string): number =>
     handled.filter(({ step, action, nth }) => step === name && action === 'retry' && nth > 0)
@@ -142,73 +136,45 @@ export async function readRunFacts(
     actions.set(identity, { ...action, ...actions.get(identity) });
   }
 
-  function doubt(call: Call | object | undefined): void {
-    if (call && 'field' in call && call.field === persistent) inDoubt.add(call.name);
+  function doubt(call: Call | 'write' | undefined): void {
+    if (call !== 'write' && call?.field === persistent) inDoubt.add(call.name);
   }
 
-  async function onScheduled(event: HistoryEvent): Promise<void> {
-    const scheduled = event.activityTaskScheduledEventAttributes;
-    if (!scheduled) return;
-    const activityId = scheduled.activityId ?? '';
-    const input = Object(await decode(scheduled.input?.payloads, activityId)) as {
-      key?: unknown;
-      steps?: readonly StepRecord[];
-    };
-    if (WRITES.includes(scheduled.activityType?.name ?? '')) {
-      for (const step of input.steps ?? []) update(step.name, step);
-      open.set(String(event.eventId), { activityId });
-    }
-    if (ABORTS.includes(scheduled.activityType?.name ?? ''))
-      open.set(String(event.eventId), { activityId });
+  async function onScheduled(id: string, type: string, decode: Decode): Promise<void> {
+    const input = Object(await decode()) as { key?: unknown; steps?: readonly StepRecord[] };
+    if (WRITES.includes(type)) for (const step of input.steps ?? []) update(step.name, step);
+    if (WRITES.includes(type) || ABORTS.includes(type)) open.set(id, 'write');
     const step = planned.find((one) => [one.key, one.compensationKey].includes(String(input.key)));
     if (step === undefined) return;
     const field = step.key === input.key ? 'state' : 'compensationState';
     if (field === 'compensationState') update(step.name, { [field]: 'running' });
     else called.add(step.name);
-    open.set(String(event.eventId), { name: step.name, field, activityId });
+    open.set(id, { name: step.name, field });
   }
 
-  async function onEnded(event: HistoryEvent): Promise<void> {
-    const started = event.activityTaskStartedEventAttributes;
-    if ((started?.attempt ?? 1) > 1) doubt(open.get(String(started?.scheduledEventId)));
-    const completed = event.activityTaskCompletedEventAttributes;
-    const failed = event.activityTaskFailedEventAttributes;
-    const eventId = String((completed ?? failed)?.scheduledEventId);
-    const call = open.get(eventId);
-    // A call that timed out or was cancelled stays open, and so in doubt.
+  async function onEnded(event: RunEvent & { kind: 'completed' | 'failed' }): Promise<void> {
+    const call = open.get(event.id);
     if (call === undefined) return;
-    open.delete(eventId);
-    const result = await decode(completed?.result?.payloads, call.activityId);
-    if (!('field' in call)) {
+    open.delete(event.id);
+    if (event.kind === 'failed') {
+      if (call !== 'write') await onFailure(call, event.failure);
+      return;
+    }
+    const result = await event.result();
+    if (call === 'write') {
       for (const step of Array.isArray(result) ? (result as StepRecord[]) : []) onStored(step);
       onAborted(result);
-    } else if (completed) {
-      onResult(call, Object(result) as Partial<StepResult>, timeOf(event));
-    } else {
-      const { type, nonRetryable, details } = failed?.failure?.applicationFailureInfo ?? {};
-      if (nonRetryable !== true) doubt(call);
-      await onFailure(call, type ?? '', details?.payloads);
-    }
+    } else onResult(call, Object(result) as Partial<StepResult>, event.at);
   }
 
-  /** The result of a local activity. */
-  async function onMarker(event: HistoryEvent): Promise<void> {
-    const activity = localActivityOf(event);
-    if (activity === undefined) return;
-    const { details: marker, failure } = event.markerRecordedEventAttributes ?? {};
-    const decodeLocal = (payload?: Payload): Promise<unknown> =>
-      decodePayload(client, run.workflowId, payload, activity.id, true);
-    if (ABORTS.includes(activity.type))
-      onAborted(await decodeLocal(marker?.['result']?.payloads?.[0]));
-
-    const record = stepOfMarker(activity.type);
+  async function onLocal(type: string, result: Decode, failure?: Failure): Promise<void> {
+    if (ABORTS.includes(type)) onAborted(await result());
+    const record = stepOfMarker(type);
     const step = record && findStep(definition, record.name);
-    const thrown = failure?.applicationFailureInfo ?? failure?.cause?.applicationFailureInfo;
-    if (!record || !step || (failure && step.rejections?.[thrown?.type ?? ''] === undefined))
-      return;
+    if (!record || !step || (failure && step.rejections?.[failure.type] === undefined)) return;
     const reported = failure
-      ? await decodeLocal(thrown?.details?.payloads?.[1])
-      : (Object(await decodeLocal(marker?.['result']?.payloads?.[0])) as StepResult).result;
+      ? await failure.details()
+      : (Object(await result()) as StepResult).result;
     const details = detailsOf(reported, step.details);
     if (details) update(record.name, { details });
     // Items share their reasons, so the outcome does not say which of them have succeeded.
@@ -255,22 +221,23 @@ export async function readRunFacts(
     if (details) update(name, { details });
   }
 
-  async function onFailure(call: Call, type: string, payloads?: Payload[] | null): Promise<void> {
+  async function onFailure(call: Call, failure: Failure): Promise<void> {
+    const { type, isFinal } = failure;
+    if (!isFinal) doubt(call);
     const step = findStep(definition, call.name);
     if (call.field !== 'state' || step?.rejections?.[type] === undefined) return;
     if (!step.optional) reason ??= step.rejections[type];
-    const details = detailsOf(await decode(payloads, call.activityId, 1), step.details);
+    const details = detailsOf(await failure.details(), step.details);
     update(call.name, { state: 'refused', ...(details && { details }) });
   }
 
-  async function onSignal(event: HistoryEvent): Promise<void> {
-    const { signalName, input } = event.workflowExecutionSignaledEventAttributes ?? {};
+  async function onSignal(signalName: string, decode: Decode, at: Date): Promise<void> {
     const kind = (['retry', 'resolve'] as const).find(
       (one) => OPERATOR_SIGNALS[one] === signalName,
     );
     if (kind === undefined) return;
-    const payload = await decode(input?.payloads);
-    const action = actionOfSignal(kind, payload, timeOf(event), (step) => known.get(step));
+    const payload = await decode();
+    const action = actionOfSignal(kind, payload, at, (step) => known.get(step));
     const step = steps.get(action.step);
     // The workflow ignores a signal for a call that is not stuck. A stored action was accepted by the row.
     if (step === undefined || (step[persistent] !== 'stuck' && !isStoredAction(payload))) return;
