@@ -7,10 +7,7 @@ import type { MoneyCall } from '../../orders/store/held-calls.js';
 import { Problem } from '../../platform/http/problem.js';
 import type { SagaRow } from '../../saga/postgres/index.js';
 import { isRepeat } from '../../saga/internal/index.js';
-import { within } from '../../util/within.js';
-
-/** An operator's action does not depend on Temporal, so it does not wait long for it. */
-const HISTORY_WAIT_MS = 3_000;
+import { succeedsInTime } from '../../saga/internal/temporal.js';
 
 /** The 409 for an action that a hold rules out. @param notStuck the route's problem for a call that is not stuck. */
 export const heldProblem = ({ type, fields }: Problem, { at }: Hold): Problem =>
@@ -53,5 +50,5 @@ export const isOwnHold = (by: Resolver, hold: Hold): boolean =>
 /** A row from a backup may not show yet that its call is stuck. */
 export async function recallHistories(saga: Orders | Refunds, row: SagaRow): Promise<void> {
   if (row.status === 'needs_attention') return;
-  await within(HISTORY_WAIT_MS, saga.storeHistoryFacts(row)).catch(() => {});
+  await succeedsInTime(saga.storeHistoryFacts(row));
 }

@@ -1,5 +1,4 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import { within } from '../../util/within.js';
 import {
   isFinal,
   isWaiting,
@@ -13,14 +12,11 @@ import type { SagaRow } from '../postgres/table.js';
 import type { SagaOptions } from './options.js';
 import type { Recovered } from './recovery/recovery.js';
 import type { HistorySync } from './recovery/sync-from-history.js';
-import { callEngine } from './temporal/calls.js';
+import { callEngine, succeedsInTime } from './temporal/calls.js';
 import { isEngineUnavailable } from './temporal/errors.js';
 import { lookUp } from './temporal/runs.js';
 import type { Signals } from './temporal/signals.js';
 import { sendWake } from './temporal/wakes.js';
-
-/** An operator's action does not depend on Temporal, so it does not wait long for it. */
-const TEMPORAL_WAIT_MS = 3_000;
 
 /** Cancels and wakes sagas, and takes operators' actions. */
 export function createOperatorActions<Input>(
@@ -98,10 +94,3 @@ export function createOperatorActions<Input>(
     return row?.decision === null && row.steps?.some(isWaiting) ? row : undefined;
   }
 }
-
-/** The reconciler repeats the same work, and logs an error that lasts. */
-const succeedsInTime = (work: Promise<unknown>): Promise<boolean> =>
-  within(TEMPORAL_WAIT_MS, work).then(
-    () => true,
-    () => false,
-  );

@@ -23,6 +23,9 @@ const CALL_TIMEOUT_MS = 5_000;
  */
 const CALL_LIMITS = { inFlight: 100, waiting: 5_000 };
 
+/** An operator's action does not depend on Temporal, so it does not wait long for it. */
+const OPERATOR_WAIT_MS = 3_000;
+
 const gates = new WeakMap<ConnectionLike, Gate>();
 
 /** Includes the calls that have timed out, but that the SDK is still retrying. */
@@ -78,6 +81,13 @@ export async function callsToEnd(connection: ConnectionLike, limitMs: number): P
   const calls = [...(openCalls.get(connection) ?? [])];
   await within(limitMs, Promise.allSettled(calls)).catch(() => undefined);
 }
+
+/** Waits for work that an operator's action can do without. The reconciler repeats it, and logs an error that lasts. */
+export const succeedsInTime = (work: Promise<unknown>): Promise<boolean> =>
+  within(OPERATOR_WAIT_MS, work).then(
+    () => true,
+    () => false,
+  );
 
 /** Limits concurrency and queue length. It rejects a call if the queue is full, or if its wait times out. */
 export function createGate(what: string, { inFlight, waiting }: GateLimits) {
