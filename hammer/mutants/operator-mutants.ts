@@ -16,7 +16,7 @@ const LEASED_CALL = 'src/saga/worker/leased-call.ts';
 const CALLS = 'src/saga/postgres/calls.ts';
 const DERIVED = 'src/saga/postgres/derived-state.ts';
 const ACTIONS = 'src/saga/postgres/stuck-calls.ts';
-const RECOVERY = 'src/saga/client/recovery/recovery.ts';
+const RECOVERY = 'src/saga/client/recovery/next-action.ts';
 
 /** One mistake for each guard that keeps an operator and a service from both paying. */
 export const OPERATOR_MUTANTS: readonly TestMutant[] = [
@@ -129,7 +129,7 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: LEASED_CALL,
-        find: 'needsAllRuns || !context.isFirstStart',
+        find: "needsAllRuns || earlierRun === 'possible'",
         replace: '!context.isFirstStart',
       },
     ],
@@ -160,7 +160,7 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     tests: library('is stuck again if its row is from before the abort'),
     edits: [
       {
-        file: 'src/saga/client/recovery/sync-running.ts',
+        file: RECOVERY,
         find: 'if (!isBusy && ',
         replace: 'if (isBusy && ',
       },
@@ -172,9 +172,9 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     tests: { files: ['test/saga/lost-results.test.ts'] },
     edits: [
       {
-        file: 'src/saga/client/recovery/sync-running.ts',
+        file: RECOVERY,
         find: 'if (mayLackResult && ',
-        replace: 'if (mayLackResult && isLaterRun && ',
+        replace: 'if (mayLackResult && followsRun && ',
       },
     ],
   },
@@ -200,6 +200,6 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     name: 'a restart beside a repair',
     mistake: 'a saga without its workflow has never started',
     tests: model('does not restart a deleted refund beside its repair'),
-    edits: [{ file: RECOVERY, find: " === 'undo' || isRepaired)", replace: " === 'undo')" }],
+    edits: [{ file: RECOVERY, find: " === 'undo' || known.hasRepair)", replace: " === 'undo')" }],
   },
 ];

@@ -1,6 +1,6 @@
 import type { TestMutant, Tests } from './mutant.js';
 
-const RULE = 'src/saga/client/recovery/outdated-runs.ts';
+const RULE = 'src/saga/client/recovery/next-action.ts';
 const RUNS = 'src/saga/client/temporal/runs.ts';
 
 const outdated = (grep: string): Tests => ({
@@ -46,12 +46,6 @@ export const OUTDATED_RUN_MUTANTS: readonly TestMutant[] = [
     name: 'an outdated run of a confirmed order left open',
     mistake: 'the workflow of a confirmed order ends by itself',
     tests: outdated('is terminated if its order is confirmed'),
-    edits: [
-      {
-        file: 'src/saga/client/recovery/reconciler.ts',
-        find: ' || sagaOfOutdatedInput;',
-        replace: ';',
-      },
-    ],
+    edits: [{ file: RULE, find: ', sagaOfOutdatedInput].some', replace: '].some' }],
   },
 ];

@@ -14,9 +14,9 @@ export const SAGA_MUTANTS: readonly Mutant[] = [
           "const isNew = [record.kind].includes('new');\n    if (!isNew && resourceId) return { kind: 'running', resourceId };",
       },
       {
-        file: 'src/saga/client/recovery/recovery.ts',
-        find: 'return startAgain(saga);',
-        replace: "return saga.id ? 'orphaned' : startAgain(saga);",
+        file: 'src/saga/client/recovery/next-action.ts',
+        find: 'if (record === undefined) return ORPHANED;',
+        replace: 'if (record === undefined || row.id) return ORPHANED;',
       },
     ],
   },
@@ -192,9 +192,9 @@ export const SAGA_MUTANTS: readonly Mutant[] = [
     faults: 'terminate',
     edits: [
       {
-        file: 'src/saga/client/recovery/recovery.ts',
-        find: 'return repair(await outcomes.asStarted(saga, found.runId), found.memo);',
-        replace: "return 'running';",
+        file: 'src/saga/client/recovery/next-action.ts',
+        find: "{ do: 'turn to repair', record: run.memo, inputFrom: run.runId };",
+        replace: 'RUNNING;',
       },
     ],
   },

@@ -30,7 +30,7 @@ const RESERVATION = {
   orderId: 'ORD-1',
   items: [{ sku: 'DEFAULT', quantity: 1 }],
 };
-const RUN_ID = defaultActivityInfo.workflowExecution!.runId;
+const { workflowId: WORKFLOW_ID, runId: RUN_ID } = defaultActivityInfo.workflowExecution!;
 const DONE = { status: 201, body: { chargeKey: CHARGE.key, amount: 1_000 } };
 
 interface Scripted {
@@ -584,7 +584,7 @@ describe('step activities', () => {
       saga: 'placeOrder',
       tenant: 'demo',
       id: 'ORD-1',
-      workflowId: 'order-1',
+      workflowId: WORKFLOW_ID,
       step: name === 'reserveInventory' ? 'inventory' : 'payment',
       direction: name === 'refundPayment' ? 'compensation' : 'forward',
       timeoutMs: options.timeoutMs ?? 50_000,

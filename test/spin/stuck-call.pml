@@ -19,7 +19,7 @@ mtype:guard = {
   EXPIRY_IS_DOUBT,   /* src/saga/postgres/derived-state.ts: an expired lease leaves the outcome unknown */
   RESOLVE_RECALLS,   /* src/saga/client/operator.ts: a resolve reads the histories first */
   ABORT_REMEMBERS,   /* src/saga/client/recovery/run-facts.ts: a resolve that a repair got at its abort counts */
-  RELEASE_IDLE,      /* src/saga/client/recovery/sync-running.ts: a run that waits for a settled call is woken */
+  RELEASE_IDLE,      /* src/saga/client/recovery/next-action.ts: a run that waits for a settled call is woken */
   FOLLOW_PENDING,    /* src/domain/resolve-covers.ts: a resolve follows a pending refund, and the operator pays nothing */
   OWED_AGAIN         /* src/domain/resolve-covers.ts: if that refund fails, the debt shows again */
 };

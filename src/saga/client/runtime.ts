@@ -7,6 +7,7 @@ import { createOutcomes } from './outcomes.js';
 import type { OnCommit } from './outcomes.js';
 import { createRecovery } from './recovery/recovery.js';
 import { createHistorySync } from './recovery/sync-from-history.js';
+import { createRunningSync } from './recovery/sync-running.js';
 import { createRecoveringStart } from './start/idempotent-start.js';
 import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
 import { createOutdatedCheck } from './temporal/outdated-check.js';
@@ -23,9 +24,10 @@ export function createRuntime<Input>(
   const { client, store } = options;
   const histories = createHistorySync(definition, options);
   const isOutdated = createOutdatedCheck(options);
-  const signals = createSignals(definition, options, isOutdated);
+  const signals = createSignals(definition, options);
+  const running = createRunningSync(definition, options, histories, signals, isOutdated);
   const outcomes = createOutcomes(definition, options, histories, onCommit);
-  const recover = createRecovery(definition, options, outcomes, histories, signals, isOutdated);
+  const recover = createRecovery(definition, options, outcomes, histories, running, isOutdated);
   const startOrRecover = createRecoveringStart(definition.workflow, options, recover);
 
   return {
@@ -38,7 +40,7 @@ export function createRuntime<Input>(
     readHistories: histories.readHistories,
     plannedSteps: histories.plannedSteps,
     releaseOtherRuns: signals.releaseOtherRuns,
-    releaseIfWaiting: signals.releaseIfWaiting,
+    releaseIfWaiting: running.releaseIfWaiting,
 
     /** Starts the saga of a key at most once, or says what became of it. `submit` calls it. */
     async start(

@@ -2,6 +2,7 @@
 export type * from './declaration-types.js';
 export * from './define.js';
 export * from './definition.js';
+export * from './earlier-runs.js';
 export * from './idempotency-key.js';
 export * from './merge-steps.js';
 export * from './operator-actions.js';

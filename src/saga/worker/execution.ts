@@ -8,8 +8,5 @@ export function execution(): { readonly workflowId: string; readonly runId: stri
   return workflowExecution;
 }
 
-export const isReset = ({ firstRunId }: RunContext): boolean => execution().runId !== firstRunId;
-
-/** Whether the run is a repair, or follows a reset. Another run may then have worked on the saga, or still do. */
-export const isLaterRun = (context: RunContext): boolean =>
-  isReset(context) || execution().workflowId !== context.workflowId;
+/** That run, as `earlierRunOf` and `isReset` take it. */
+export const runOf = ({ firstRunId }: RunContext) => ({ ...execution(), firstRunId });

@@ -7,6 +7,7 @@ import type { SagaRuntime } from '../client/bound-saga.js';
 import type { Outdated } from '../client/recovery/sync-from-history.js';
 import {
   detailsOf,
+  earlierRunOf,
   END_FIELDS,
   ERROR_FIELDS,
   errorText,
@@ -22,7 +23,7 @@ import type { AttemptEnd } from '../postgres/calls.js';
 import type { OpenSaga } from '../postgres/saga-store.js';
 import { CallInFlight, stepsForRun } from '../postgres/step-writer.js';
 import type { Changed } from '../postgres/step-writer.js';
-import { execution, isLaterRun } from './execution.js';
+import { execution, runOf } from './execution.js';
 
 /** Covers the time between taking the lease and starting the call, and between its end and the release. */
 const LEASE_MARGIN_MS = 2_000;
@@ -95,10 +96,11 @@ export async function leaseCall(
  */
 export async function recallRow(saga: SagaRuntime, context: StepContext, row: Row): Promise<Row> {
   const { workflowId, runId } = execution();
+  const earlierRun = earlierRunOf(context, runOf(context));
   // Only the activity of a stuck call has no deadline.
-  const needsAllRuns = isLaterRun(context) || activityInfo().scheduleToCloseTimeoutMs === 0;
+  const needsAllRuns = earlierRun === 'known' || activityInfo().scheduleToCloseTimeoutMs === 0;
   if (row === undefined) await saga.restoreRows(workflowId);
-  else if (needsAllRuns || !context.isFirstStart) {
+  else if (needsAllRuns || earlierRun === 'possible') {
     const options = { runId, repairOnly: !needsAllRuns };
     const changed = await saga.storeHistoryFacts(
       { ...context, plan: [context.step], ...row },

@@ -3,8 +3,10 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import { within } from '../../util/within.js';
 import {
+  earlierRunOf,
   findStep,
   isPending,
+  isReset,
   isSettled,
   persistentFieldOf,
   RESTORED_AFTER_MS,
@@ -25,7 +27,7 @@ import type {
 } from '../common/index.js';
 import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
 import { runAttempt } from './attempt.js';
-import { isReset } from './execution.js';
+import { runOf } from './execution.js';
 import { isLate, markLate } from './late-attempt.js';
 import type { CallOutcome, Leased, Row } from './leased-call.js';
 import { warnOfMisspeltDetails } from './setup-checks.js';
@@ -100,7 +102,7 @@ function runStep(
   const { step, direction } = context;
   const { attempt, scheduledTimestampMs } = activityInfo();
   const attempts = attempt + (context.earlierAttempts ?? 0);
-  const isFirstRun = context.isFirstStart && !isReset(context);
+  const isFirstRun = earlierRunOf(context, runOf(context)) === 'none';
 
   const field = persistentFieldOf(context);
   const isPersistent = direction === 'compensation' || context.isForwardOnly === true;
@@ -204,7 +206,7 @@ function runStep(
    * depend on Postgres.
    */
   function readRow(): Promise<Row> {
-    if (isReset(context)) return saga.readAfterReset(context);
+    if (isReset(runOf(context))) return saga.readAfterReset(context);
     const reading = saga.options.store.read(context.tenant, context.id);
     return isFirstRun && leasing === undefined
       ? within(ROW_CHECK_MS, reading).catch(() => undefined)

@@ -2,9 +2,15 @@ import { log } from '@temporalio/activity';
 import { within } from '../../util/within.js';
 import type { BoundSaga, SagaRuntime } from '../client/bound-saga.js';
 import { ResponseFailed } from '../client/outcomes.js';
-import { cancelledOutcome, confirmedOutcome, hasOptionalSteps } from '../common/index.js';
+import {
+  cancelledOutcome,
+  confirmedOutcome,
+  earlierRunOf,
+  hasOptionalSteps,
+  isReset,
+} from '../common/index.js';
 import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
-import { execution, isLaterRun, isReset } from './execution.js';
+import { execution, runOf } from './execution.js';
 import { retryIfInFlight } from './leased-call.js';
 
 /** A write waits for its signals for half the timeout of a local activity. The signals go on after it. */
@@ -26,7 +32,7 @@ export function createStoreActivities(
       if (write.isCancelled || (await hasDiverged(saga, write))) {
         await saga.options.store.requestCancel(write.tenant, write.id);
       } else {
-        await beforeCommit?.(write, write.start.isFirstStart && !isReset(write));
+        await beforeCommit?.(write, earlierRunOf(write.start, runOf(write)) === 'none');
       }
       const decision = await save(write, confirmedOutcome(write.result)).catch((error: unknown) =>
         abortIfCancelled(saga, write, error),
@@ -44,7 +50,7 @@ export function createStoreActivities(
       const { store } = (await beforeDecision(write)).options;
       const { start, steps, reason } = write;
       const decision = await store.decideToCompensate(start, steps, reason, execution().workflowId);
-      return { ...decision, isReset: isReset(write) };
+      return { ...decision, isReset: isReset(runOf(write)) };
     },
     async recordStuckCompensation({ saga: name, start, steps, actions }) {
       const saga = sagaNamed(name);
@@ -71,7 +77,7 @@ export function createStoreActivities(
 
   async function beforeDecision(write: SagaWrite): Promise<Saga> {
     const saga = sagaNamed(write.saga);
-    if (isLaterRun(write)) await saga.readAfterReset(write);
+    if (earlierRunOf(write, runOf(write)) === 'known') await saga.readAfterReset(write);
     return saga;
   }
 
@@ -82,7 +88,7 @@ export function createStoreActivities(
     const { record, limits } = start;
     const toSave = { outcome, steps, record, ttlSeconds: limits.recordTtlSeconds, runId };
     const decision = await saga.saveOutcome(start, toSave).catch(retryIfInFlight);
-    if (isLaterRun(write)) {
+    if (earlierRunOf(write, runOf(write)) === 'known') {
       await within(RELEASE_WAIT_MS, saga.releaseOtherRuns(start, start.plan, workflowId)).catch(
         (error: unknown) => {
           log.warn('could not tell the other runs of a saga of its end', { error });
@@ -110,7 +116,7 @@ async function abortIfCancelled(
  * If another run has compensated a step that this one keeps, or has called one that this one skips, the saga is cancelled.
  */
 async function hasDiverged(saga: Saga, write: SagaWrite): Promise<boolean> {
-  if (!isReset(write) || !hasOptionalSteps(saga.definition)) return false;
+  if (!isReset(runOf(write)) || !hasOptionalSteps(saga.definition)) return false;
   const { recalled, called } = await saga.readHistories(write.start);
   const isCompensated = (name: string): boolean =>
     recalled.some((step) => step.name === name && step.compensationState !== 'none');

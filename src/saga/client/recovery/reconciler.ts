@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import { waitDeadlineMs } from '../../common/index.js';
-import type { SagaRef, SagaStatus } from '../../common/index.js';
+import type { SagaRef } from '../../common/index.js';
 import { Overloaded } from '../../postgres/errors.js';
 import type { OpenSaga } from '../../postgres/saga-store.js';
 import { isSaga, withAfterCommit } from '../bind.js';
@@ -9,6 +9,7 @@ import { isEngineUnavailable } from '../temporal/errors.js';
 import { withoutBacklog } from './backlog.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
+import { statusesToRelease } from './next-action.js';
 
 /** A few seconds of work, so that a round ends before the next one is due. */
 const MAX_SAGAS = 500;
@@ -141,11 +142,7 @@ export async function reconcileOnce(
   /** A reset can take the workflow of an ended saga back to where it waits for an operator, who can no longer act. */
   async function releaseEnded(saga: SagaRuntime, open: readonly SagaRef[]): Promise<void> {
     if (open.length === 0) return;
-    // A committed saga has had no stuck call, and its workflow may have more to do. But it may have had a wait that
-    // relies on checks, and an outdated run never ends by itself.
-    const { sweep, sagaOfOutdatedInput } = saga.options;
-    const mayWait = saga.definition.isForwardOnly || sweep || sagaOfOutdatedInput;
-    const statuses: SagaStatus[] = mayWait ? ['confirmed', 'cancelled'] : ['cancelled'];
+    const statuses = statusesToRelease(saga.definition, saga.options);
     const ended = await saga.options.store.withStatus(open, statuses);
     await pLimit(IN_FLIGHT).map(
       open.filter(({ id }) => ended.has(id)),

@@ -6,7 +6,7 @@ import { decodePayload } from '../temporal/history.js';
 import type { RunningRun } from '../temporal/runs.js';
 
 /** After this many failed attempts at one workflow task, about 15 s, no worker can continue the workflow. */
-const MAX_TASK_ATTEMPTS = 3;
+export const MAX_TASK_ATTEMPTS = 3;
 
 /**
  * The limit, about ten minutes, if the task timed out instead: workers that are down or busy gain nothing from a
@@ -35,7 +35,7 @@ export async function isStuck(
   client: Client,
   workflowId: string,
   { runId, taskAttempt }: RunningRun,
-  maxAttempts = MAX_TASK_ATTEMPTS,
+  maxAttempts: number,
 ): Promise<boolean> {
   if (taskAttempt <= maxAttempts) return false;
   const { events, failures } = await lastTaskFailures(client, workflowId, runId);

@@ -1,75 +1,85 @@
-/** A restore of Postgres leaves a row behind its run, and an outage of Temporal leaves a run behind its row. */
+/** Carries out what `nextAction` decides for a run that stays open. Only the reconciler and the wait checks do this. */
 import { isDeepStrictEqual } from 'node:util';
-import {
-  END_FIELDS,
-  isSettled,
-  isWaiting,
-  MAX_STUCK_BACKOFF_MS,
-  needsOperator,
-  persistentFieldOf,
-  WORKFLOW_NOTE,
-} from '../../common/index.js';
-import type { SagaDefinition, StepRecord } from '../../common/index.js';
-import type { SagaRow } from '../../postgres/table.js';
+import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
+import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.js';
+import type { OpenSaga } from '../../postgres/saga-store.js';
 import type { SagaOptions } from '../options.js';
-import { isIdle, isIdleOrBackingOff } from '../temporal/runs.js';
+import type { OutdatedCheck } from '../temporal/outdated-check.js';
+import { lookUp } from '../temporal/runs.js';
 import type { RunningRun } from '../temporal/runs.js';
 import type { Signals } from '../temporal/signals.js';
+import { terminate } from '../temporal/stop.js';
+import { nextAction } from './next-action.js';
+import type { Releasing } from './next-action.js';
 import { NO_WORKFLOW_ERROR, workflowNoteOf } from './stuck-workflow.js';
 import type { HistorySync } from './sync-from-history.js';
 
-/** Makes the function with which the reconciler brings a running saga and its row together. */
+export type RunningSync = ReturnType<typeof createRunningSync>;
+
 export function createRunningSync<Input>(
-  definition: SagaDefinition,
+  definition: SagaDefinition<Input>,
   { client, store, sweep }: SagaOptions<Input>,
   { storeHistoryFacts }: HistorySync,
-  { sendActions, releaseIfWaiting }: Signals,
-): (saga: SagaRow, workflowId: string, run: RunningRun) => Promise<void> {
+  { sendActions, releaseRun }: Signals,
+  isOutdated: OutdatedCheck,
+) {
   const field = persistentFieldOf(definition);
-  // After the longest backoff, the run has made an attempt by itself. If those fail, signals would only grow its history.
-  const hasJustEnded = (step: StepRecord): boolean =>
-    Date.now() - Date.parse(step[END_FIELDS[field]] ?? '') < MAX_STUCK_BACKOFF_MS;
+  return { syncRunning, releaseIfWaiting };
 
-  return async (saga, workflowId, run) => {
-    const before = { ...NO_WORKFLOW_ERROR, ...saga.stepNotes?.[WORKFLOW_NOTE] };
-    const note = await workflowNoteOf(client, workflowId, run, before);
-    if (!isDeepStrictEqual(note, before)) {
-      const notes = { [WORKFLOW_NOTE]: note };
-      await store.writeNotes([{ tenant: saga.tenant, id: saga.id, notes }]);
+  async function syncRunning(row: OpenSaga, workflowId: string, run: RunningRun): Promise<void> {
+    const actions = nextAction({
+      goal: 'sync',
+      row,
+      workflowId,
+      run,
+      isOutdated: await isOutdated(workflowId, run),
+      definition,
+      hasWaitChecks: sweep !== undefined,
+      nowMs: Date.now(),
+    });
+    for (const action of actions) {
+      if (action === 'write note') await writeNote(row, workflowId, run);
+      else if (action === 'store history facts') await storeHistoryFacts(row);
+      else if (action === 'send actions') await sendActions(row);
+      else if (action === 'repeat resolves') await sendActions(row, true);
+      // A released run reads the row, and so needs no further signal.
+      else if (await releaseIfWaiting({ ...row, workflowId }, row.steps ?? [])) return;
     }
+  }
 
-    const { activities = [], searchAttributes = {} } = run;
-    const steps = saga.steps ?? [];
-    const waits = steps.some((step) => isWaiting(step) && step.state === 'running');
-    // A run in an ordinary call writes its state afterwards. A waiting run's history grows with each poll.
-    const isBusy = activities.some(({ hasDeadline }) => hasDeadline);
-    const isKnownToWait =
-      waits && searchAttributes[definition.searchAttributes?.status ?? ''] === saga.status;
-    if (!isBusy && !isKnownToWait) await storeHistoryFacts(saga);
+  async function writeNote(row: OpenSaga, workflowId: string, run: RunningRun): Promise<void> {
+    const before = { ...NO_WORKFLOW_ERROR, ...row.stepNotes?.[WORKFLOW_NOTE] };
+    const note = await workflowNoteOf(client, workflowId, run, before);
+    if (isDeepStrictEqual(note, before)) return;
+    await store.writeNotes([{ tenant: row.tenant, id: row.id, notes: { [WORKFLOW_NOTE]: note } }]);
+  }
 
-    // A repair or a reset run can be behind what another run has settled.
-    const isLaterRun = workflowId !== saga.workflowId || run.runId !== run.firstRunId;
-    const settled = steps.filter((step) => isSettled(step, field)).map(({ name }) => name);
-    // After a reset or a restore of Temporal, a run can also be back in a wait that has ended.
-    const hasWaited =
-      sweep !== undefined &&
-      !steps.some((step) => isWaiting(step) || needsOperator(step, field)) &&
-      steps.some(({ waitingSince }) => waitingSince);
-    const release = (): Promise<boolean> =>
-      releaseIfWaiting({ ...saga, workflowId }, settled, steps.some(isWaiting));
-    const mayBeBehind = isIdle(run) && ((isLaterRun && settled.length > 0) || hasWaited);
-    if (mayBeBehind && (await release())) return;
+  /**
+   * Frees a workflow that waits for what its row has settled, as it can after a reset or a lost result.
+   *
+   * @param steps those of the row, unless the saga has ended.
+   * @returns whether it was waiting.
+   */
+  async function releaseIfWaiting(
+    { id, workflowId }: SagaRef,
+    steps?: readonly StepRecord[],
+  ): Promise<boolean> {
+    const settled = steps?.filter((step) => isSettled(step, field)).map(({ name }) => name);
+    const run = await lookUp(client, workflowId);
+    return act({ goal: 'release', id, hasEnded: steps === undefined, run });
 
-    const hasNothingToAwait = !waits && !steps.some((step) => needsOperator(step, field));
-    // A run that does nothing, although no call needs an operator, has missed a resolve.
-    if (steps.some(({ interventions }) => interventions !== undefined))
-      await sendActions(saga, isIdle(run) && hasNothingToAwait);
-
-    // A stuck call's result can reach Postgres, but not Temporal. No operator can then retry it, because it is settled.
-    // The row of a compensating saga stays `needs_attention` after that, and a forward-only saga's row does not.
-    const mayHaveBeenStuck = saga.status === 'needs_attention' || definition.isForwardOnly === true;
-    const mayLackResult = mayHaveBeenStuck && hasNothingToAwait && settled.length > 0;
-    const needsSignal = steps.some(hasJustEnded) ? isIdleOrBackingOff(run) : isIdle(run);
-    if (mayLackResult && needsSignal && !mayBeBehind) await release();
-  };
+    async function act(known: Releasing): Promise<boolean> {
+      const action = nextAction(known);
+      switch (action.do) {
+        case 'leave':
+          return false;
+        case 'check version':
+          return act({ ...known, isOutdated: await isOutdated(workflowId, action.run) });
+        case 'terminate':
+          return terminate(client, workflowId, action.run.runId);
+        case 'signal':
+          return releaseRun(workflowId, action.run.runId, settled, steps?.some(isWaiting));
+      }
+    }
+  }
 }

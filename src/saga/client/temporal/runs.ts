@@ -1,6 +1,7 @@
 /** Starts workflows, and looks up their runs. */
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, WorkflowExecutionDescription, WorkflowOptions } from '@temporalio/client';
+import { isReset } from '../../common/index.js';
 import type { RecordRef } from '../../common/index.js';
 import { callEngine } from './calls.js';
 import { EngineUnavailable } from './errors.js';
@@ -112,6 +113,27 @@ export async function startWorkflow(
 }
 
 /**
+ * Starts a workflow unless one with this ID is open.
+ *
+ * @throws EngineUnavailable
+ */
+export async function startOrJoin(
+  client: Client,
+  workflowId: string,
+  { workflowType, memo, ...options }: WorkflowStart,
+): Promise<void> {
+  await callEngine(client, () =>
+    client.workflow.start(workflowType, {
+      ...options,
+      workflowId,
+      memo: { ...memo },
+      workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+      workflowIdConflictPolicy: 'USE_EXISTING',
+    }),
+  );
+}
+
+/**
  * Terminates an open run and starts the next one, in one call. In a gap between the two, recovery would cancel the saga.
  *
  * @returns false if that run has closed in the meantime.
@@ -164,7 +186,7 @@ export async function completedRun(
 ): Promise<CompletedRun | undefined> {
   const latest = known ?? (await describeRun(client, workflowId));
   if (latest.kind === 'completed') return latest;
-  if (latest.kind === 'unknown' || latest.runId === latest.firstRunId) return undefined;
+  if (latest.kind === 'unknown' || !isReset(latest)) return undefined;
   // Visibility lags, so the first run is always checked.
   const runIds = new Set([latest.firstRunId]);
   const query = `WorkflowId = ${JSON.stringify(workflowId)} and ExecutionStatus = 'Completed'`;

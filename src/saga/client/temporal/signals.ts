@@ -13,16 +13,13 @@ import {
 import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.js';
 import type { SagaOptions } from '../options.js';
 import { callEngine } from './calls.js';
-import type { OutdatedCheck } from './outdated-check.js';
-import { isIdle, isIdleOrBackingOff, lookUp } from './runs.js';
-import { terminate } from './stop.js';
+import { lookUp } from './runs.js';
 
 export type Signals = ReturnType<typeof createSignals>;
 
 export function createSignals<Input>(
   definition: SagaDefinition<Input>,
   { client, store, sweep }: SagaOptions<Input>,
-  isOutdated: OutdatedCheck,
 ) {
   return {
     /** Sends the actions that no run has been told of. @param repeatsResolves true if a run has missed a resolve. */
@@ -51,23 +48,17 @@ export function createSignals<Input>(
     /**
      * Makes a workflow read the row if it is stuck at a call that is settled, as it can be after a reset or a lost result.
      * It also wakes a workflow from a wait that the row no longer shows, which the wait checks cannot see.
-     * No signal helps a run that is outdated, or whose activity is lost, so that one is terminated.
      *
      * @param settled the names of those calls. Default: all, for a saga that has ended.
      * @returns whether it was waiting.
      */
-    releaseIfWaiting: async (
-      { id, workflowId }: SagaRef,
+    releaseRun: async (
+      workflowId: string,
+      runId: string,
       settled?: readonly string[],
       rowWaits = false,
     ): Promise<boolean> => {
-      const run = await lookUp(client, workflowId);
-      if (run.kind !== 'running' || run.memo.resourceId !== id) return false;
-      if (run.hasLostActivity || (await isOutdated(workflowId, run)))
-        return terminate(client, workflowId, run.runId);
-      // A backoff after the saga's end holds nobody up, and may be that of the user's own activity.
-      if (!(settled === undefined ? isIdle(run) : isIdleOrBackingOff(run))) return false;
-      const handle = client.workflow.getHandle(workflowId, run.runId);
+      const handle = client.workflow.getHandle(workflowId, runId);
       const { steps } = await callEngine(client, () =>
         handle.query<SagaProgress>(definition.progressQuery),
       );
