@@ -1,4 +1,5 @@
 import type { Connection } from './connection.js';
+import { invalid } from './errors.js';
 import { finalProblemOf } from './final-outcome.js';
 import { followOrder, hasEnded } from './follow-order.js';
 import type { WatchOptions } from './follow-order.js';
@@ -8,12 +9,13 @@ import type * as Api from './types.js';
 import { waitFor } from './wait-for.js';
 import { keyed, placeResultOf, refundBody, refundResultOf } from './writes.js';
 
-/**
- * Null is absent, so a `nextCursor` or the result of `URLSearchParams.get` can be passed on. The type rules it out for
- * `userId`, where a guest's null would list the orders of all users.
- */
+/** These filters select a customer's orders. Without its value, such as a guest's ID, one would list everyone's. */
+const NEED_VALUE = ['userId', 'reference', 'q'] as const;
+
+/** In other filters null is absent, so a `nextCursor` or the result of `URLSearchParams.get` can be passed on. */
 type Filters = {
-  [Name in keyof Api.ListParams]: Api.ListParams[Name] | (Name extends 'userId' ? never : null);
+  [Name in keyof Api.ListParams]:
+    Api.ListParams[Name] | (Name extends (typeof NEED_VALUE)[number] ? never : null);
 };
 
 export class Orders {
@@ -72,8 +74,11 @@ export class Orders {
     await this.#api.call({ method: 'POST', path: `${orderPath(orderId)}/wake`, read }, options);
   }
 
-  /** One page of orders, newest first. */
+  /** One page of orders, newest first. It throws if `userId`, `reference` or `q` is present without a value. */
   async page(params: Filters = {}, options: Api.CallOptions = {}): Promise<Api.OrderPage> {
+    const empty = NEED_VALUE.find((name) => name in params && (params[name] ?? '') === '');
+    if (empty !== undefined)
+      throw invalid(`${empty} has no value. To list orders without this filter, leave it out.`);
     const query = new URLSearchParams();
     for (const [name, value] of Object.entries(params)) {
       if (value !== undefined && value !== null) query.set(name, String(value));

@@ -75,6 +75,20 @@ describe('the client’s reads', () => {
     assert.equal(received.length, 3);
   });
 
+  for (const name of ['userId', 'reference', 'q']) {
+    it(`list nothing if ${name} is present without a value`, async () => {
+      const { shop, received } = await stub(json(200, { orders: [], nextCursor: null }));
+      const error = { type: 'validation-failed', message: new RegExp(`^${name} has no value`) };
+
+      for (const value of [undefined, null, '']) {
+        await assert.rejects(shop.orders.page({ [name]: value }), error);
+        await assert.rejects(shop.orders.list({ [name]: value }).next(), error);
+      }
+
+      assert.equal(received.length, 0);
+    });
+  }
+
   it('take null for absent, in filters and in options', async () => {
     const { shop, received } = await stub(dropped, json(200, { orders: [], nextCursor: null }));
     const options: object = { timeoutMs: null, maxRetries: null, signal: null };

@@ -142,14 +142,14 @@ export async function list(
   text?: string,
 ): Promise<ExitCode> {
   const { terminal } = context;
-  const { operator = false, search, reference, createdFrom, createdTo, tenant } = options;
+  const { operator = false, search, user, reference, createdFrom, createdTo, tenant } = options;
   const api = await apiFor(context, callerOf(options));
   if (operator) await requireOperator(api);
   const filters = {
-    q: search,
+    ...(search !== undefined && { q: search }),
+    ...(user !== undefined && { userId: user }),
+    ...(reference !== undefined && { reference }),
     search: text,
-    userId: options.user,
-    reference,
     createdFrom,
     createdTo,
     tenant,
