@@ -8,6 +8,7 @@ import { SERVER_STOP_GRACE_MS } from './process/supervisor.js';
 import type { OpenStack } from './stack.js';
 import { cacheFolder, findTemporalCli } from './temporal/cli.js';
 import { oldestServerFor } from './temporal/database-version.js';
+import { makePrivate } from './temporal/private-database.js';
 import { startTemporal } from './temporal/server.js';
 
 /** Starts the embedded Temporal server and its Web UI, unless `TEMPORAL_ADDRESS` names another server. */
@@ -17,6 +18,8 @@ export async function bringUpTemporal(
   { say, signal, temporalConfig = [] }: LaunchOptions,
 ): Promise<Pick<ServerAddresses, 'temporalAddress' | 'temporalUiUrl'>> {
   if (config.temporalAddress !== undefined) {
+    // The folder may have a database from a start with the embedded server.
+    await makePrivate(temporalDatabase(dataDir));
     return { temporalAddress: config.temporalAddress, temporalUiUrl: config.temporalUiUrl };
   }
   const cli = await findTemporalCli({

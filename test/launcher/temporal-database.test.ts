@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../support/cleanup.js';
 import { startTemporal } from '../../src/launcher/temporal/server.js';
@@ -54,7 +54,23 @@ describe("the database of Temporal's server", () => {
     assert.equal(await readFile(`${dbFilename}.version`, 'utf8'), '99.0.0\n');
   });
 
-  async function startAndStop(dbFilename: string): Promise<void> {
+  it('is for its owner only, and a start corrects older files', async () => {
+    const dbFilename = join(folder, 'private.db');
+    const files = ['', '-wal', '-shm', '.old'].map((end) => `${dbFilename}${end}`);
+    const assertPrivate = async () => {
+      for (const file of files) assert.equal((await stat(file)).mode & 0o777, 0o600, file);
+    };
+    await writeFile(`${dbFilename}.old`, '', { mode: 0o644 });
+
+    await startAndStop(dbFilename, assertPrivate);
+    await chmod(dbFilename, 0o644);
+    await startAndStop(dbFilename, assertPrivate);
+  });
+
+  async function startAndStop(
+    dbFilename: string,
+    whileRunning?: () => Promise<void>,
+  ): Promise<void> {
     const server = await startTemporal({
       cliPath: (await temporalCli()).path,
       port: await freePort(),
@@ -63,6 +79,10 @@ describe("the database of Temporal's server", () => {
       logFile: join(folder, 'temporal.log'),
       env: { HOME: folder },
     });
-    await server.stop();
+    try {
+      await whileRunning?.();
+    } finally {
+      await server.stop();
+    }
   }
 });

@@ -7,6 +7,7 @@ import type { Child } from '../process/child.js';
 import { startFailure, waitForStart } from '../process/readiness.js';
 import { hasServerFlag, versionsOf } from './cli-version.js';
 import { oldestServerFor, recordServer, unfinishedMark, versionFile } from './database-version.js';
+import { makePrivate } from './private-database.js';
 
 /** A clean shutdown takes about a second. A kill loses no data, because the database has a WAL. */
 const STOP_GRACE_MS = 10_000;
@@ -102,12 +103,13 @@ export async function startTemporal(options: TemporalOptions): Promise<TemporalS
  * So a new database has a marker file until the server is ready. A database that still has the marker holds no data,
  * and is created again.
  *
- * @returns a function that removes the marker.
+ * @returns a function to call once the server is ready. It makes a new database private, and removes the marker.
  * @throws Error if a newer server wrote the database.
  */
 async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<void>> {
   const { dbFilename: path } = options;
   if (path === undefined) return () => Promise.resolve();
+  await makePrivate(path);
   // This check runs at each restart too, because the binary may have been replaced.
   const oldest = await oldestServerFor(path, options.logFile);
   const { serverVersion } = await versionsOf(options.cliPath, oldest);
@@ -120,7 +122,11 @@ async function prepareDatabase(options: TemporalOptions): Promise<() => Promise<
   }
   if (!(await exists(path))) await writeFile(mark, '');
   await recordServer(path, serverVersion);
-  return () => rm(mark, { force: true });
+  return async () => {
+    // The file cannot be created in advance, because the server then skips the schema.
+    await makePrivate(path);
+    await rm(mark, { force: true });
+  };
 }
 
 /** Advice for a database from another release. The server creates tables only in a new database. */
