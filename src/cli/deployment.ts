@@ -1,4 +1,4 @@
-import { parseConfig } from '../platform/config.js';
+import { isFromFile, parseConfig } from '../platform/config.js';
 import type { Config, Credential, Environment, Names } from '../platform/config.js';
 import { fileFormOf, isSecret } from '../platform/secret-files.js';
 import { childEnvironment } from '../launcher/environment.js';
@@ -26,6 +26,16 @@ export const isSet = (env: Environment, name: string): boolean =>
   [name, ...(isSecret(name) ? [fileFormOf(name)] : [])].some(
     (one) => (env[one] ?? '').trim() !== '',
   );
+
+/** Names the variables that make commands ignore the local stack. Undefined if none is set. */
+export function ignoredStackAdvice(env: Environment): string | undefined {
+  const names = SERVERS.filter((name) => isSet(env, name)).map((name) =>
+    env[name]?.trim() && !isFromFile(env[name]) ? name : fileFormOf(name),
+  );
+  if (names.length === 0) return undefined;
+  const [verb, pronoun] = names.length === 1 ? ['is', 'it'] : ['are', 'both'];
+  return `${names.join(' and ')} ${verb} set, so a stack on this machine is ignored. To use that stack, unset ${pronoun}.`;
+}
 
 /**
  * The local stack, or else the servers that the environment names.
@@ -92,8 +102,10 @@ export function credentialOf({ config, env, stackFolder }: Deployment, caller: C
   readVariables(env, ({ text }) => text(variable));
   const [first] = stackFolder === undefined ? [] : keys;
   if (first !== undefined) return first;
+  const todo = `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`;
+  const advice = stackFolder === undefined ? ignoredStackAdvice(env) : undefined;
   throw usageError(
     `No token of ${isTenant ? 'a tenant' : 'an operator'} is known.`,
-    `Set ${variable}. An operator of the API makes one with "npx order-saga clients add NAME${isTenant ? '' : ' --operator'}".`,
+    advice === undefined ? todo : `${todo}\n${advice}`,
   );
 }

@@ -1,7 +1,7 @@
 // Separate from deployment.ts, so that the commands that only call the API do not load the Temporal SDK.
 import { ConfigError } from '../platform/config.js';
 import { temporalConfig } from '../platform/temporal/connect.js';
-import { isSet } from './deployment.js';
+import { ignoredStackAdvice, isSet } from './deployment.js';
 import type { Deployment } from './deployment.js';
 
 /**
@@ -17,9 +17,12 @@ export function unnamedServers({ env, stackFolder }: Deployment): readonly strin
 }
 
 /** @throws ConfigError that names these variables, if there are any. */
-export function requireNamed(unnamed: readonly string[]): void {
+export function requireNamed({ env }: Deployment, unnamed: readonly string[]): void {
   if (unnamed.length === 0) return;
+  const advice =
+    ignoredStackAdvice(env) ??
+    'For a stack on this machine, set only DATA_DIR, or run this in its folder.';
   throw new ConfigError([
-    `${unnamed.join(', ')} must be set too, as the worker has them. For a stack on this machine, set only DATA_DIR, or run this in its folder.`,
+    `${unnamed.join(', ')} must be set too, as the worker has them. ${advice}`,
   ]);
 }

@@ -41,7 +41,10 @@ export async function audit(
   };
   const deployment = await findDeployment(env, USES.audit);
   const { config, stackFolder } = deployment;
-  requireNamed(unnamedServers(deployment).filter((name) => name !== 'TEMPORAL_ADDRESS'));
+  requireNamed(
+    deployment,
+    unnamedServers(deployment).filter((name) => name !== 'TEMPORAL_ADDRESS'),
+  );
   if (stackFolder !== undefined) note(`Using the stack on ${stackFolder}.`);
   const pool = commandPool('audit', required('DATABASE_URL', config.databaseUrl), {
     connectTimeoutMs: CALL_TIMEOUT_MS,

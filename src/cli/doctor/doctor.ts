@@ -4,7 +4,7 @@ import { connectTemporal, temporalConfig } from '../../platform/temporal/connect
 import type { Context } from '../command.js';
 import { EXIT } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
-import { findDeployment } from '../deployment.js';
+import { findDeployment, ignoredStackAdvice } from '../deployment.js';
 import type { Deployment } from '../deployment.js';
 import { table } from '../terminal.js';
 import type { Style, Terminal } from '../terminal.js';
@@ -90,13 +90,14 @@ const databaseUrlCheck = (warning: string): Check => ({
 });
 
 function addressCheck(deployment: Deployment): readonly Check[] {
-  const { config, stackFolder } = deployment;
+  const { config, env, stackFolder } = deployment;
   const hasApi = stackFolder !== undefined || config.orderSagaUrl !== undefined;
   const unnamed = [...(hasApi ? [] : ['ORDER_SAGA_URL']), ...unnamedServers(deployment)];
   if (unnamed.length === 0) return [];
+  const todo = 'Set them, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS as the worker has them.';
   const found = warn(
     `not set, so this machine is checked: ${unnamed.join(', ')}`,
-    'Set them, and TASK_QUEUE and IDEMPOTENCY_TTL_SECONDS as the worker has them.',
+    `${todo} ${ignoredStackAdvice(env) ?? ''}`.trim(),
   );
   return [{ name: 'addresses', ...found }];
 }

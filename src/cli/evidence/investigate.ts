@@ -40,7 +40,7 @@ export async function investigate(
   keyTenant?: string,
 ): Promise<Explanation> {
   const { config, env } = deployment;
-  requireNamed(unnamedServers(deployment));
+  requireNamed(deployment, unnamedServers(deployment));
   const pool = commandPool('explain', required('DATABASE_URL', config.databaseUrl), {
     max: 2,
     connectTimeoutMs: CALL_TIMEOUT_MS,

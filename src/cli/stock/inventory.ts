@@ -6,7 +6,7 @@ import type { Body } from '../../platform/downstream/response.js';
 import type { Stock } from '../../services/inventory/stock.js';
 import { reasonOf } from '../../util/reason-of.js';
 import type { Context } from '../command.js';
-import { findLocalStack, isSet } from '../deployment.js';
+import { findLocalStack, ignoredStackAdvice, isSet } from '../deployment.js';
 import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import { USES } from '../used-settings.js';
 
@@ -26,9 +26,10 @@ export async function inventoryOf({ env, interrupted }: Context): Promise<Invent
     ? parseConfig(env, USES.stock)
     : (await findLocalStack(env, USES.stock))?.config;
   if (config !== undefined) return { ...config.inventory, interrupted };
+  const advice = ignoredStackAdvice(env) ?? 'Or run this in the folder of "npx order-saga start".';
   throw usageError(
     'No inventory service is known.',
-    'Set INVENTORY_URL and INVENTORY_TOKEN, or run this in the folder of "npx order-saga start".',
+    `Set INVENTORY_URL and INVENTORY_TOKEN. ${advice}`,
   );
 }
 
