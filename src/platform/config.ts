@@ -1,6 +1,7 @@
 import type { Limits } from '../saga/model/index.js';
 import { readService } from './downstream/service.js';
 import type { Service } from './downstream/service.js';
+import { oversizedLibraryFiles } from './library-files.js';
 import { followInheritedFiles, followUrlFile } from './postgres/url-files.js';
 import { readConfig } from './read-config.js';
 import { fileFormOf, readSecretFile } from './secret-files.js';
@@ -21,8 +22,9 @@ export function parseConfig(env: Environment, used?: Names): Config {
 
 /** Parses `process.env`. If a variable that the process uses is invalid, prints the problems to standard error and exits with 1. */
 export function configOfProcess(processName: string): Config {
-  loadSecretFiles();
+  const problems = loadSecretFiles();
   try {
+    if (problems.length > 0) throw new ConfigError(problems);
     return parseConfig(process.env, usedByProcess(processName));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
@@ -39,18 +41,26 @@ export const isFromFile = (value: string | undefined): boolean => secretsFromFil
 /**
  * Replaces each `_FILE` variable of this process by its secret, for the libraries and child processes that read the
  * environment. One that fails stays, and `parseConfig` reports it if the secret is used.
+ *
+ * @returns problems if a secret file or a certificate is past the size limit. The process must then stop, because a
+ * second read of a pipe would take its remainder for the secret.
  */
-export function loadSecretFiles(): void {
+export function loadSecretFiles(): readonly string[] {
   followInheritedFiles(process.env);
   for (const { name } of SETTINGS) {
     const found = readSecretFile(process.env, name);
-    if (found === undefined || 'problem' in found) continue;
+    if (found === undefined) continue;
+    if ('problem' in found) {
+      if (found.isTooLarge) return [found.problem];
+      continue;
+    }
     process.env[name] = found.value;
     secretsFromFiles.add(found.value);
     const path = process.env[fileFormOf(name)] ?? '';
     if (name.endsWith('DATABASE_URL')) followUrlFile(name, path.trim(), found.value);
     Reflect.deleteProperty(process.env, fileFormOf(name));
   }
+  return oversizedLibraryFiles(process.env);
 }
 
 /** The limits that each order's workflow gets in its input. */

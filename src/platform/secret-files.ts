@@ -1,6 +1,6 @@
 /** The `_FILE` form of a secret variable, for the files that Docker, Kubernetes and systemd mount. */
-import { readFileSync } from 'node:fs';
-import { decodeText } from './http/text.js';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+import { readSmallFile, TOO_LARGE } from './small-files.js';
 
 /**
  * Matches secret variables by name, so that the token of a user's own service counts too. These URLs may hold a
@@ -17,7 +17,6 @@ const FLAWS: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',
   EACCES: 'may not be read by this user',
   EISDIR: 'is a folder',
-  ERR_ENCODING_INVALID_ENCODED_DATA: 'is not UTF-8',
 };
 
 export const isSecret = (name: string): boolean => SECRET.test(name);
@@ -25,7 +24,8 @@ export const isSecret = (name: string): boolean => SECRET.test(name);
 export const fileFormOf = (name: string): string => `${name}_FILE`;
 
 /** A problem begins with the variable's name, and never repeats a secret. */
-export type Found = { readonly value: string } | { readonly problem: string };
+export type Found =
+  { readonly value: string } | { readonly problem: string; readonly isTooLarge?: true };
 
 /** @returns undefined unless the variable is a secret and its `_FILE` form is set. */
 export function readSecretFile(
@@ -38,17 +38,19 @@ export function readSecretFile(
   const flawed = (flaw: string): Found => ({
     problem: `${name} cannot be read: the file that ${fileForm} names ${flaw}.`,
   });
-  let text: string;
+  let bytes: Buffer | undefined;
   try {
-    text = decodeText(readFileSync(path), { fatal: true });
+    bytes = readSmallFile(path);
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     return flawed(FLAWS[code] ?? `gives the error ${code}`);
   }
+  if (bytes === undefined) return { ...flawed(TOO_LARGE), isTooLarge: true };
+  const text = legacyHookDecode(bytes);
   const lines = text.split(/[\r\n]/).flatMap((line) => line.trim() || []);
   // An empty token would count as unset, and leave a service open.
   if (lines.length === 0) return flawed('is empty');
-  if (text.includes('\0')) return flawed('is not UTF-8');
+  if (text.includes('\0') || text.includes('\ufffd')) return flawed('is not UTF-8');
   if (lines.length > 1 && !LIST.test(name)) return flawed('has more than one line');
   if (text.trim().startsWith(`${name}=`))
     return flawed(`must hold only the value, without ${name}=`);

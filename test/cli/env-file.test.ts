@@ -2,12 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { parseEnvFile } from '../../src/cli/env-file/parse.js';
 
-const read = (content: string | Buffer, warnings: string[] = []): Record<string, string> =>
-  Object.fromEntries(
-    parseEnvFile(Buffer.from(content), (line, flaw) => warnings.push(`${line}: ${flaw}`)).map(
-      ({ name, value }) => [name, value],
-    ),
-  );
+const read = (content: string | Buffer): Record<string, string> =>
+  Object.fromEntries(parseEnvFile(Buffer.from(content)).map(({ name, value }) => [name, value]));
 
 describe('an env file', () => {
   for (const [content, value] of [
@@ -24,29 +20,18 @@ describe('an env file', () => {
     ['METRICS_TOKEN=a=$b"c"', 'a=$b"c"'],
     ['METRICS_TOKEN=old\nMETRICS_TOKEN=new\n;METRICS_TOKEN=off', 'new'],
     ['COLOUR=#fff\nJSON="{"a":1}"\nMETRICS_TOKEN=tok', 'tok'],
-    ['Logging:Level=debug\nhosts[0]=a\nPGADMIN_PASSWORD=a#b\nMETRICS_TOKEN=tok', 'tok'],
-    ['METRICS_TOKEN=tok\nexport METRICS_TOKEN\nset +a\n', 'tok'],
-    ['METRICS_TOKEN="tok" // a comment', 'tok'],
-    ['METRICS_TOKEN=tok# a comment', 'tok'],
+    ['PGADMIN_PASSWORD=a#b\nOPEN="a\nMETRICS_TOKEN=tok\nB="b"', 'tok'],
+    ['JSON="{\n  \\"a\\": 1\n}"\nMETRICS_TOKEN=tok', 'tok'],
+    ['METRICS_TOKEN="tok\\"\nB="b"', 'tok\\'],
+    ['__proto__=a\nMETRICS_TOKEN=tok', 'tok'],
   ] as const) {
     it(`reads ${JSON.stringify(content.toString())}`, () => {
       assert.equal(read(content)['METRICS_TOKEN'], value);
     });
   }
 
-  it('takes a # for a comment only in our own settings', () => {
-    assert.deepEqual(read('PORT=3000#api\nFAULTS=on#test\nSMS_TOKEN=tok#123'), {
-      PORT: '3000',
-      FAULTS: 'on',
-      SMS_TOKEN: 'tok#123',
-    });
-  });
-
-  it('takes a # after an address for a comment', () => {
-    assert.deepEqual(read('HOST=127.0.0.1#local\nDATABASE_URL=postgres://shop:pw@db/orders#main'), {
-      HOST: '127.0.0.1',
-      DATABASE_URL: 'postgres://shop:pw@db/orders',
-    });
+  it('keeps a # in the variable of another program', () => {
+    assert.deepEqual(read('SMS_TOKEN=tok#123 # live'), { SMS_TOKEN: 'tok#123' });
   });
 
   for (const line of [
@@ -71,44 +56,26 @@ describe('an env file', () => {
     'METRICS_TOKEN: secret',
     'set METRICS_TOKEN=secret',
     'METRICS_TOKEN=secrét',
+    'METRICS_TOKEN=secret\0',
+    'DATA_DIR=secrét',
+    'Production secrets',
+    'METRICS_TOKEN',
+    '[production]',
+    'source ./secret.env',
+    'Logging:Level=secret',
+    'PORT=3000#secret',
+    'METRICS_TOKEN=secret# a comment',
+    'DATABASE_URL=postgres://shop:secret@db/orders#main',
+    'TASK_QUEUE="orders" secret',
+    'TASK_QUEUE="secret',
+    'METRICS_TOKEN="secret",',
+    'METRICS_TOKEN="secret" // a comment',
+    'OTHER="1\nMETRICS_TOKEN=secret"',
   ]) {
-    it(`names the line of ${line}, and not its value`, () => {
+    it(`names the line of ${JSON.stringify(line)}, and not its value`, () => {
       const content = Buffer.from(`A="1\n2"\n\n${line}\nB=2\n`, 'latin1');
 
       assert.throws(() => read(content), /^Error: line 4: (?!.*secr)/);
-    });
-  }
-
-  for (const [line, values] of [
-    ['Production secrets', {}],
-    ['SENTRY_DSN', {}],
-    ['METRICS_TOKEN', {}],
-    ['secret', {}],
-    ['TEMPORAL_API_KEY # secret', {}],
-    ['[production]', {}],
-    ['---Production---', {}],
-    ['OUTBOUND_PROXY=http://h:1# me@x', { OUTBOUND_PROXY: 'http://h:1' }],
-    ['=== Database ===', {}],
-    ['source ./secret.env', {}],
-    ['Change PORT before the launch', {}],
-    ['PORT and HOST follow', {}],
-    ['TASK_QUEUE=orders# main', { TASK_QUEUE: 'orders' }],
-    ['TEMPORAL_NAMESPACE=shop#1', { TEMPORAL_NAMESPACE: 'shop' }],
-    ['TASK_QUEUE="orders" main', { TASK_QUEUE: 'orders' }],
-    ['TASK_QUEUE="orders', { TASK_QUEUE: '"orders' }],
-    ['METRICS_TOKEN="secret",', { METRICS_TOKEN: 'secret' }],
-    ['STRIPE_WEBHOOK_SECRET=secret# live', { STRIPE_WEBHOOK_SECRET: 'secret' }],
-    ['DATABASE_URL=postgres://db/a?ssl=1#main', { DATABASE_URL: 'postgres://db/a?ssl=1' }],
-    ['API_KEYS=a:secret,', { API_KEYS: 'a:secret,' }],
-    ['A="1\nMETRICS_TOKEN=secret"', { A: '1\nMETRICS_TOKEN=secret' }],
-  ] as const) {
-    it(`warns about ${JSON.stringify(line)}, and reads the lines around it`, () => {
-      const warnings: string[] = [];
-
-      const found = read(`PAYMENT_TOKEN=tok\n${line}\nPORT=1\n`, warnings);
-
-      assert.deepEqual(found, { PAYMENT_TOKEN: 'tok', ...values, PORT: '1' });
-      assert.match(warnings.join('\n'), /^2: (?!.*secr).*$/);
     });
   }
 
@@ -116,13 +83,14 @@ describe('an env file', () => {
     'API_KEYS=a:secret,\n  b:secret',
     'STRIPE_SECRET_KEY=sk_test_1\nsecret9X',
     'PORT=\n3000',
+    'METRICS_TOKEN=\n"secret"',
     'METRICS_TOKEN=\nsupersecret',
     'METRICS_TOKEN=a1b2\nc3d4 # live',
     'OPERATOR_KEYS=ada:t1\n , bob:t2',
     'METRICS_TOKEN=9F3A\nB7C41E0D',
   ]) {
     it(`stops at the wrapped value ${JSON.stringify(content)}`, () => {
-      assert.throws(() => read(content), /^Error: line 2: it seems to continue (?!.*secr)/);
+      assert.throws(() => read(content), /^Error: line 2: it must be NAME=value(?!.*secr)/);
     });
   }
 

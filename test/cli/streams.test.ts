@@ -109,19 +109,18 @@ describe('order-saga, with its streams and certificates,', () => {
 
   it('warns about each line of an env file that does not do what it says', async () => {
     const doubtful = [
-      'OPERATOR_KEYS=ada:${SECRET}',
-      'API_KEYS="shop:$SECRET"',
-      'PAYMENT_TOKEN=$(cat secret)',
-      'PGPASSWORD=%SECRET%',
+      'TASK_QUEUE=${SECRET}',
+      'TEMPORAL_NAMESPACE="shop-$SECRET"',
+      'PGHOST=$(cat secret)',
+      'API_KEYS=shop:secret,',
       'METRICS_TOKEN=secret',
       'INVENTORY_TOKEN=secret',
-      'Production settings',
-      'TASK_QUEUE=orders# main',
     ];
     const sound = [
       'INVENTORY_TOKEN=',
       'ORDER_SAGA_TOKEN=${OVERRIDDEN}',
       "PGUSER='$MEANT'",
+      "OPERATOR_KEYS='ada:${MEANT}'",
       'PGAPPNAME=pa$$word%C3%A9',
       'OTHER=${HOME}',
     ];
@@ -135,17 +134,33 @@ describe('order-saga, with its streams and certificates,', () => {
       stderr.match(/(?<=^warning: a.env, line )\d+/gm),
       doubtful.map((_, index) => String(index + 1)),
     );
-    assert.match(stderr, /METRICS_TOKEN .* empty in the environment.*\n.*empty in a.env, line 9/);
+    assert.match(stderr, /METRICS_TOKEN .* empty in the environment.*\n.*empty in a.env, line 7/);
     assert.doesNotMatch(stderr, /secret/i);
   });
+
+  for (const line of [
+    'OPERATOR_KEYS=ada:${SECRET}',
+    'API_KEYS="shop:$SECRET"',
+    'PAYMENT_TOKEN=$(cat secret)',
+    'PGPASSWORD=%SECRET%',
+    'DATABASE_URL=postgres://shop:{{ secret }}@127.0.0.1:1/orders',
+  ]) {
+    it(`stops at the placeholder in ${line}`, async () => {
+      const { exitCode, stderr } = await withEnvFile('list', ['PORT=3000', line], {});
+
+      assert.equal(exitCode, 2);
+      assert.match(stderr, /a\.env cannot be read: line 2: \w+ has a placeholder/);
+      assert.doesNotMatch(stderr, /secret/i);
+    });
+  }
 
   it('lists the warnings of an env file among the checks of doctor', async () => {
     const { origin, host } = new URL(env['ORDER_SAGA_URL']!);
     const servers = { PAYMENT_URL: origin, INVENTORY_URL: origin, TEMPORAL_ADDRESS: host };
 
-    const { stdout } = await withEnvFile('doctor', ['OPERATOR_KEYS=ada:${OPS_TOKEN}'], servers);
+    const { stdout } = await withEnvFile('doctor', ['TASK_QUEUE=${QUEUE}'], servers);
 
-    assert.match(stdout, /"name":"env file","state":"warn","detail":"a.env, line 1: OPERATOR_KEYS/);
+    assert.match(stdout, /"name":"env file","state":"warn","detail":"a.env, line 1: TASK_QUEUE/);
   });
 
   it('refuses a stock file from a pipe that never ends', async () => {

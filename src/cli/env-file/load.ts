@@ -1,18 +1,18 @@
-import { readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import { processEnvironment, setIfUnset } from '../../platform/config.js';
 import { fileFormOf } from '../../platform/secret-files.js';
+import { readSmallFile, TOO_LARGE } from '../../platform/small-files.js';
 import { reasonOf } from '../../util/reason-of.js';
-import { isOurs } from './names.js';
+import { holdsSecret, isOurs } from './names.js';
 import { parseEnvFile } from './parse.js';
-import type { Assignment, Warn } from './parse.js';
+import type { Assignment } from './parse.js';
 
 const READ_AT_START = /^(?:NODE_OPTIONS|NODE_USE_\w+|SSL_CERT_(?:FILE|DIR)|OPENSSL_CONF)$/;
 
 /** What a shell, Compose, a template or Windows would replace: `${A}`, `$(a)`, `{{ a }}` and `%ABC%`. */
-const PLACEHOLDER = /\$\{.+\}|\$\(.+\)|\{\{.+\}\}|(?<!\w)%[A-Z_]{3}\w*%(?!\w)/;
+const PLACEHOLDER = /\$\{[^{}]+\}|\$\([^()]+\)|\{\{[^{}]+\}\}|(?<!\w)%[A-Z_]{3}\w*%(?!\w)/;
 
-/** `$NAME`, or `$name` at the start of a word. A password may look the same, so single quotes mark it as meant. */
+/** `$NAME`, or `$name` at the start of a word. */
 const BARE_VARIABLE = /\$[A-Z][A-Z\d_]+\b|(?<![\w$])\$[A-Za-z_]/;
 
 /**
@@ -20,38 +20,47 @@ const BARE_VARIABLE = /\$[A-Z][A-Z\d_]+\b|(?<![\w$])\$[A-Za-z_]/;
  *
  * @param origins the line that has set each variable. This file's lines are added.
  * @returns warnings that name the file and the line, and never a value.
+ * @throws Error if the file is ambiguous, or one of our secrets has a placeholder.
  */
 export function loadEnvFile(file: string, origins: Map<string, string>): readonly string[] {
-  const found: { line: number; flaw: string }[] = [];
-  const warn: Warn = (line, flaw) => void found.push({ line, flaw });
-  const placeOf = (line: number): string => `${file}, line ${line}`;
-  for (const assignment of parseEnvFile(readFileSync(file), warn).toReversed()) {
+  const warnings: string[] = [];
+  for (const assignment of parseEnvFile(read(file)).toReversed()) {
     const { name, value, line } = assignment;
+    const place = `${file}, line ${line}`;
+    const warn = (flaw: string): void => void warnings.push(`${place}: ${flaw}.`);
     const isNew = setIfUnset(name, value);
-    if (isNew) origins.set(name, placeOf(line));
+    if (isNew) origins.set(name, place);
     if (value.trim() === '') continue;
-    // Without `--` before the script, some versions of Node have set it from the file, but too late.
-    const isInEffect = processEnvironment()[name] === value;
-    if (isInEffect && name === 'NODE_EXTRA_CA_CERTS') trustCertificates(value, line);
     if (isNew && READ_AT_START.test(name))
-      warn(line, `Node has started without ${name}. Set it in the environment`);
+      warn(`Node has started without ${name}. Set it in the environment`);
     if (!isOurs(name)) continue;
-    if (isInEffect && hasPlaceholder(assignment))
-      warn(
-        line,
-        `${name} seems to refer to a variable. Nothing is expanded, so the literal text is used`,
-      );
     if (isBlank(name) && isBlank(fileFormOf(name))) {
       const origin = origins.get(name) ?? 'the environment';
-      warn(line, `${name} is ignored, because it is empty in ${origin}. Remove it there`);
+      warn(`${name} is ignored, because it is empty in ${origin}. Remove it there`);
     }
+    // Not `isNew`: without `--` before the script, some versions of Node have set it from the file already.
+    if (processEnvironment()[name] !== value) continue;
+    if (name === 'NODE_EXTRA_CA_CERTS') trustCertificates(value, line);
+    if (hasPlaceholder(assignment)) {
+      const flaw = `${name} has a placeholder, but nothing is expanded. Write the value itself, in single quotes`;
+      if (holdsSecret(name)) throw new Error(`line ${line}: ${flaw}.`);
+      warn(flaw);
+    }
+    // The rest of a wrapped list, such as `b=http://b`, would pass for an assignment.
+    if (holdsSecret(name) && assignment.quote === undefined && /[,\\]$/.test(value))
+      warn(`${name} seems to continue, but a value without quotes ends with its line`);
   }
-  found.sort((a, b) => a.line - b.line);
-  return found.map(({ line, flaw }) => `${placeOf(line)}: ${flaw}.`);
+  return warnings.reverse();
+}
+
+function read(path: string): Buffer {
+  const bytes = readSmallFile(path);
+  if (bytes === undefined) throw new Error(`it ${TOO_LARGE}.`);
+  return bytes;
 }
 
 const hasPlaceholder = ({ value, quote }: Assignment): boolean =>
-  PLACEHOLDER.test(value) || (quote !== "'" && BARE_VARIABLE.test(value));
+  quote !== "'" && (PLACEHOLDER.test(value) || BARE_VARIABLE.test(value));
 
 const isBlank = (name: string): boolean => !processEnvironment()[name]?.trim();
 
@@ -59,7 +68,7 @@ const isBlank = (name: string): boolean => !processEnvironment()[name]?.trim();
 function trustCertificates(path: string, line: number): void {
   let certificates: Buffer;
   try {
-    certificates = readFileSync(path);
+    certificates = read(path);
   } catch (cause) {
     throw new Error(`line ${line}: NODE_EXTRA_CA_CERTS: ${reasonOf(cause)}`, { cause });
   }

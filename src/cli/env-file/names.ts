@@ -15,16 +15,3 @@ export const isOurs = (name: string): boolean =>
 
 export const holdsSecret = (name: string): boolean =>
   isSecret(name) || SECRET_OF_LIBRARIES.test(name);
-
-/** Returns the words before the `=`, or undefined if the text has no `=`, or no word before it. */
-export const wordsBeforeEquals = (text: string): readonly string[] | undefined =>
-  /^([^=]+)=/.exec(text)?.[1]?.match(/\w+/g) ?? undefined;
-
-/** True for `set PORT=3000`, `PORT: 3000` and `ENV PORT 3000`, but not for a sentence that mentions PORT. */
-export function setsOurs(text: string): boolean {
-  const beforeEquals = wordsBeforeEquals(text) ?? [];
-  const [, first = '', rest = ''] =
-    /^\W*(?:(?:export|set|setx|setenv|env)\s+(?:-\w+\s+)*)?(\w+)([^#]*)/i.exec(text) ?? [];
-  const isSentence = /^(?:\s+[\p{L}_]+[,.:]?){2,}\s*$/u.test(rest);
-  return beforeEquals.some(isOurs) || (isOurs(first) && rest.trim() !== '' && !isSentence);
-}

@@ -9,7 +9,7 @@ import { loadEnvFile } from './load.js';
  * @returns a function that gives a running command the warnings about its files.
  */
 export function addEnvFileOption(program: Command): () => readonly string[] {
-  const warnings: string[] = [];
+  let warnings: readonly string[] = [];
   program
     .option(
       '--env-file <file>',
@@ -20,13 +20,14 @@ export function addEnvFileOption(program: Command): () => readonly string[] {
       const origins = new Map<string, string>();
       for (const file of program.opts<{ envFile?: readonly string[] }>().envFile ?? []) {
         try {
-          warnings.unshift(...loadEnvFile(file, origins));
+          warnings = [...loadEnvFile(file, origins), ...warnings];
         } catch (error) {
           program.error(`error: --env-file ${file} cannot be read: ${reasonOf(error)}`);
         }
       }
       for (const warning of warnings) program.configureOutput().writeErr?.(`warning: ${warning}\n`);
-      loadSecretFiles();
+      const problems = loadSecretFiles();
+      if (problems.length > 0) program.error(`error: ${problems.join('\n')}`);
     });
   return () => warnings;
 }

@@ -1,8 +1,7 @@
-/** Node's own parser drops or cuts what it does not understand, and differs between versions. */
-import { decodeText } from '../../platform/http/text.js';
-import { holdsSecret, isOurs, setsOurs, wordsBeforeEquals } from './names.js';
-import { bareValue, quotedValue, seemsUnfinished } from './values.js';
-import type { Report } from './values.js';
+/** `dotenv` reads the values. It silently drops or cuts what it does not understand, so the raw text is checked first. */
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
+import { parse } from 'dotenv';
+import { isOurs } from './names.js';
 
 export interface Assignment {
   readonly name: string;
@@ -12,19 +11,17 @@ export interface Assignment {
   readonly quote: string | undefined;
 }
 
-export type Warn = (line: number, flaw: string) => void;
-
 /** White space within a line. */
 const SPACE = /[^\S\n]*/.source;
 const REST_OF_LINE = /[^\n]*/.source;
 const COMMENT = `(?:#|;|//)${REST_OF_LINE}`;
 const NAME = /(?:export[ \t]+)?(?<name>[\w.-]+)/.source;
 
-/** It may span lines. */
-const IN_QUOTES = /(?<quoted>"[^"]*"|'[^']*'|`[^`]*`)/.source;
+/** It may span lines. As in `dotenv`, a quote after a backslash need not end it. */
+const IN_QUOTES = /(?<quoted>(?<quote>["'`])(?:\\\k<quote>|(?!\k<quote>)[^])*?\k<quote>)/.source;
 
 /** If anything but a comment follows the closing quote, the value counts as bare. */
-const VALUE = `(?:${SPACE}${IN_QUOTES}${SPACE}(?:${COMMENT})?|(?<bare>${REST_OF_LINE}))`;
+const VALUE = `(?:${SPACE}${IN_QUOTES}${SPACE}(?:#${REST_OF_LINE})?|(?<bare>${REST_OF_LINE}))`;
 
 /** A comment, an assignment, or any other line, which may be blank. */
 const STATEMENT = new RegExp(
@@ -32,64 +29,49 @@ const STATEMENT = new RegExp(
   'g',
 );
 
-/** Lines for a shell that reads the same file. They have no value. */
-const OF_SHELLS = /^(?:export(?:\s+[A-Z][A-Z\d_]*)+|set\s+[+-][\w ]+)\s*(?:#.*)?$/;
+const ASSIGNED_NAME = new RegExp(`(?<=\\n)${SPACE}${NAME}${SPACE}=`, 'g');
 
-/** A text with spaces, a word, a variable's name, a [section] or a rule. None of them looks like part of a token. */
-const HEADING =
-  /\s|^(?:\p{Lu}?[\p{Ll}\p{Lo}]+:?|(?:[A-Z]+|[A-Z\d]+_[A-Z\d_]+):?|\[.*\]|[-=*]{2,}\p{L}+[-=*]{2,}|\W+)$/u;
+interface Statement {
+  readonly text: string;
+  readonly name?: string;
+  readonly quoted?: string;
+  readonly quote?: string;
+  /** A value without quotes, before its comment. */
+  readonly bare: string;
+  readonly other?: string;
+}
 
-/** @throws Error that names the line, if one of our settings would be lost or a secret cut. */
-export function parseEnvFile(bytes: Uint8Array, warn: Warn): readonly Assignment[] {
-  const text = decodeText(bytes, { fatal: false }).replaceAll(/\r\n?/g, '\n');
+/** @throws Error that names the line and never repeats its text, which may be a secret. */
+export function parseEnvFile(bytes: Uint8Array): readonly Assignment[] {
+  const content = legacyHookDecode(bytes).replaceAll(/\r\n?/g, '\n');
   const assignments: Assignment[] = [];
   let line = 1;
-  const report: Report = {
-    warn: (flaw) => warn(line, flaw),
-    fail: (flaw) => {
-      throw new Error(`line ${line}: ${flaw}.`);
-    },
-  };
-  for (const { 0: statement, groups = {} } of text.matchAll(STATEMENT)) {
-    const { name, quoted, bare = '', other } = groups;
-    if (statement.includes('\0')) report.fail('save the file as UTF-8');
-    const last = assignments.at(-1);
-    if (other) skipLine(other.trim(), last?.line === line - 1 ? last : undefined, report);
+  for (const { 0: text, groups = {} } of content.matchAll(STATEMENT)) {
+    const { name, quote } = groups;
+    const bare = (groups['bare'] ?? '').replace(/\s#.*/s, '').trim();
+    const flaw = flawOf({ ...groups, text, bare });
+    if (flaw !== undefined) throw new Error(`line ${line}: ${flaw}.`);
     if (name !== undefined) {
-      const value =
-        quoted === undefined ? bareValue(name, bare, report) : quotedValue(quoted, report);
-      if (value.includes('\ufffd') && isOurs(name))
-        report[holdsSecret(name) ? 'fail' : 'warn'](`${name} is not UTF-8`);
-      assignments.push({ name, value, line, quote: quoted?.charAt(0) });
+      // `dotenv` would cut at the #, and this may be the token of a user's own service.
+      const [value = ''] = bare.includes('#') ? [bare] : Object.values(parse(text));
+      assignments.push({ name, value, line, quote });
     }
-    line += statement.split('\n').length - 1;
+    line += text.split('\n').length - 1;
   }
   return assignments;
 }
 
-function skipLine(text: string, above: Assignment | undefined, report: Report): void {
-  if (isForAnotherProgram(text)) return;
-  const rule = 'must be NAME=value, or a comment that begins with #';
-  if (setsOurs(text)) report.fail(`it ${rule}`);
-  if (above && continues(above, text))
-    report.fail(`it seems to continue ${above.name}. Put the whole value on one line`);
-  const isName = /^[A-Z_]+$/.test(text) && isOurs(text);
-  report.warn(`${isName ? text : 'it'} is ignored. A line ${rule}`);
-}
-
-/**
- * Whether a line can be skipped, like `export PORT` or `Logging:Level=debug`. `set PORT=3000` cannot, because its value
- * would be lost.
- */
-function isForAnotherProgram(text: string): boolean {
-  return OF_SHELLS.test(text) || wordsBeforeEquals(text)?.some(isOurs) === false;
-}
-
-/** Whether an editor or a person seems to have wrapped the value. */
-function continues({ name, value, quote }: Assignment, text: string): boolean {
-  if (quote !== undefined || !isOurs(name)) return false;
-  if (seemsUnfinished(value) || text.startsWith(',')) return true;
-  const bare = text.replace(/\s+#.*/, '');
-  if (holdsSecret(name) && value === '' && /^[a-z]+$/.test(bare)) return true;
-  return (holdsSecret(name) || value === '') && !HEADING.test(bare);
+function flawOf({ text, name, quoted = '', quote, bare, other }: Statement): string | undefined {
+  if (text.includes('\0')) return 'save the file as UTF-8';
+  if (other) return 'it must be NAME=value, or a comment that begins with #';
+  if (name === undefined) return undefined;
+  const inner = Array.from(quoted.matchAll(ASSIGNED_NAME), ([, one = '']) => one).find(isOurs);
+  if (inner) return `the value of ${name} includes the line of ${inner}. Close its quote`;
+  if (!isOurs(name)) return undefined;
+  if (/^["'`]/.test(bare) || (quote && quoted.slice(1, -1).includes(quote)))
+    return `the value of ${name} must end with its quote. Enclose it in a kind of quote that it lacks`;
+  if (bare.includes('#'))
+    return `the # in ${name} is ambiguous. Quote the value, or put a space before a comment`;
+  if ((quoted + bare).includes('\ufffd')) return `${name} is not UTF-8. Save the file as UTF-8`;
+  return undefined;
 }
