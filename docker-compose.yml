@@ -53,7 +53,7 @@ x-service-env: &service-env
   # `on` lets anybody who can reach the two services break them on purpose.
   FAULTS: ${FAULTS:-off}
   PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
-  INVENTORY_TOKEN: ${INVENTORY_TOKEN:-}
+  INVENTORY_TOKEN: ${INVENTORY_TOKEN:-inventory-local-only}
   DATABASE_POOL_SIZE: ${DATABASE_POOL_SIZE:-}
 
 x-proxy-env: &proxy-env
@@ -82,7 +82,7 @@ x-order-env: &order-env
   WEBHOOK_ALLOW_PRIVATE: ${WEBHOOK_ALLOW_PRIVATE:-off}
   PAYMENT_URL: ${PAYMENT_URL:-http://payment:3001}
   PAYMENT_TOKEN: ${PAYMENT_TOKEN:-}
-  PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
+  PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-}
   # All four for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
   PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds,changes}
   INVENTORY_CAPABILITIES: ${INVENTORY_CAPABILITIES:-${INVENTORY_URL:+none,}returns}
@@ -236,7 +236,7 @@ services:
       # The API calls the inventory service only for the playground.
       FAULTS: ${FAULTS:-off}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
-      INVENTORY_TOKEN: ${FAULTS:+${INVENTORY_TOKEN:-}}
+      INVENTORY_TOKEN: ${FAULTS:+${INVENTORY_TOKEN:-inventory-local-only}}
     ports: ['127.0.0.1:${PORT:-3000}:3000']
     # Lets a URL name a service on this machine. Only Docker Desktop has this name by itself.
     extra_hosts: &this-machine ['host.docker.internal:host-gateway']
@@ -264,7 +264,7 @@ services:
       TEMPORAL_DEPLOYMENT_NAME: ${TEMPORAL_DEPLOYMENT_NAME:-}
       TEMPORAL_WORKER_BUILD_ID: ${TEMPORAL_WORKER_BUILD_ID:-}
       INVENTORY_URL: ${INVENTORY_URL:-http://inventory:3002}
-      INVENTORY_TOKEN: ${INVENTORY_TOKEN:-}
+      INVENTORY_TOKEN: ${INVENTORY_TOKEN:-inventory-local-only}
     extra_hosts: *this-machine
     depends_on: *order-servers
     healthcheck:
@@ -285,8 +285,10 @@ services:
     environment:
       <<: [*service-env, *proxy-env]
       PAYMENT_DATABASE_URL: postgres://payment:${PAYMENT_DB_PASSWORD:-payment-local-only}@postgres:5432/payment
-      PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-demo}
+      PAYMENT_PROVIDER: ${PAYMENT_PROVIDER:-}
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
+      # Without this line, a key in a file would go unnoticed, and the demo would confirm the orders.
+      STRIPE_SECRET_KEY_FILE: ${STRIPE_SECRET_KEY_FILE:-}
       STRIPE_API_URL: ${STRIPE_API_URL:-}
       # Where a browser finds the demo's approval page, and where the service then notifies the API.
       PAYMENT_PUBLIC_URL: ${PAYMENT_PUBLIC_URL:-http://127.0.0.1:${PAYMENT_PORT:-3001}}
@@ -319,7 +321,7 @@ services:
     command: [node, deploy/app/seed-stock.js, DEFAULT=1000000, LOW=1, SOLD-OUT=0]
     environment:
       INVENTORY_URL: http://inventory:3002
-      INVENTORY_TOKEN: ${INVENTORY_TOKEN:-}
+      INVENTORY_TOKEN: ${INVENTORY_TOKEN:-inventory-local-only}
     depends_on:
       inventory: { condition: service_healthy }
 

@@ -59,7 +59,7 @@ ${EXIT_CODES_HELP}`,
       `
 Changes nothing. Takes the same variables as explain, and TASK_QUEUE, IDEMPOTENCY_TTL_SECONDS, ORDER_CHECKS,
 ORDER_STEPS and ORDER_STEP_WAIT_SECONDS, as the worker has them.
-It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES, PAYMENT_CAPTURE and ORDER_DEFAULTS, as the API has them.
+It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES and PAYMENT_CAPTURE, as the API has them.
 To find overdue orders it needs the API's STEP_TIMEOUT_MS, STEP_DEADLINE_MS, ATTENTION_AFTER_SECONDS and
 PAYMENT_ACTION_TIMEOUT_SECONDS.
 It exits with 5 if a check fails. Warnings do not change the exit code.

@@ -75,7 +75,7 @@ Examples:
   npx order-saga submit -u ada -a 1000 -p pm_requires_action   pending, with a URL to approve it: exit code 6
   npx order-saga submit -u ada -a 1000 -k k1 --wait 0    does not wait; repeat it later for the outcome
 
-With ORDER_DEFAULTS=off, as with Stripe, --currency, --item and --payment-method are required.
+Unless payments are the demo, --currency, --item and --payment-method are required.
 If no response came, run the same command with the same key. The order is placed only once.
 The same key with a different order is rejected with 409 idempotency-key-reused and exit code 3.
 A key whose response has expired gets 409 idempotency-key-expired, which names its order, and exit code 3.

@@ -1,16 +1,20 @@
+import type { Config } from '../platform/config.js';
+import { isLoopback } from '../platform/http/local-host.js';
 import type { StackSettings } from './environment.js';
 import { acceptsConnections } from './ports.js';
 
 const BUNDLED = ['payment', 'inventory'] as const;
 
+type BundledService = (typeof BUNDLED)[number];
+
 export interface LaunchPlan extends StackSettings {
   /** The bundled services to start. */
-  readonly services: readonly (typeof BUNDLED)[number][];
+  readonly services: readonly BundledService[];
 }
 
 /**
- * Leaves out a bundled service if its URL is set and its port is taken, as by a shop's own service that reads the same
- * variable. The URL alone is no reason, because it may lead to the bundled service through a proxy.
+ * Leaves out a bundled service if its URL is set and it could not start. The URL alone is no reason, because it may
+ * lead to the bundled service through a proxy.
  */
 export async function servicesToStart(
   { config, env }: StackSettings,
@@ -19,12 +23,18 @@ export async function servicesToStart(
   const services = new Set(BUNDLED);
   for (const name of BUNDLED) {
     const variable = `${name.toUpperCase()}_URL`;
-    const port = config[`${name}Port`];
-    if (env[variable] === undefined || !(await acceptsConnections(port))) continue;
+    const obstacle = env[variable] === undefined ? undefined : await obstacleOf(name, config);
+    if (obstacle === undefined) continue;
     services.delete(name);
-    say(
-      `The bundled ${name} service is not started: ${variable} is set, and port ${port} is in use.`,
-    );
+    say(`The bundled ${name} service is not started: ${variable} is set, and ${obstacle}.`);
   }
   return [...services];
+}
+
+async function obstacleOf(name: BundledService, config: Config): Promise<string | undefined> {
+  if (name === 'inventory' && config.inventoryToken === undefined && !isLoopback(config.host))
+    return 'INVENTORY_TOKEN is not';
+  // A shop's own service may read the same variable for its port.
+  const port = config[`${name}Port`];
+  return (await acceptsConnections(port)) ? `port ${port} is in use` : undefined;
 }

@@ -2,7 +2,11 @@ import { resolve } from 'node:path';
 import { parseConfig, required } from '../platform/config.js';
 import type { Config, Environment } from '../platform/config.js';
 import { isLoopback } from '../platform/http/local-host.js';
-import { isLiveKey, PAYMENT_CAPABILITIES } from '../platform/payment-config.js';
+import {
+  isLiveKey,
+  PAYMENT_CAPABILITIES,
+  requireNamedProvider,
+} from '../platform/payment-config.js';
 import { SETTINGS } from '../platform/settings/index.js';
 import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.js';
 import { ALL_SERVERS } from '../platform/settings/setting.js';
@@ -25,15 +29,13 @@ const LOOPBACK_DEFAULTS = {
 
 /**
  * Generates tokens for the bundled services if other machines can reach them, because anybody could otherwise refund
- * and release. A stack with FAULTS on is open on purpose and gets none. Neither does a user's own service.
+ * and release. With FAULTS on, the payment service is open on purpose. A user's own service gets no token.
  */
-const networkDefaults = (set: Environment): Environment =>
-  switchOf(set['FAULTS'])
-    ? {}
-    : {
-        ...(set['PAYMENT_URL'] === undefined && { PAYMENT_TOKEN: mintToken() }),
-        ...(set['INVENTORY_URL'] === undefined && { INVENTORY_TOKEN: mintToken() }),
-      };
+const networkDefaults = (set: Environment): Environment => ({
+  ...(set['PAYMENT_URL'] === undefined &&
+    !switchOf(set['FAULTS']) && { PAYMENT_TOKEN: mintToken() }),
+  ...(set['INVENTORY_URL'] === undefined && { INVENTORY_TOKEN: mintToken() }),
+});
 
 /**
  * The variables that stack.json records as they are set. `temporalEnvironment` decides on Temporal's, and
@@ -82,10 +84,11 @@ export function stackSettings(userEnv: Environment): StackSettings {
     ...(set['INVENTORY_URL'] === undefined && {
       INVENTORY_CAPABILITIES: INVENTORY_CAPABILITIES.join(),
     }),
-    ...(isStripe && isBundled && { PAYMENT_TOKEN: mintToken() }),
+    ...(isBundled && (isStripe ? { PAYMENT_TOKEN: mintToken() } : { ORDER_DEFAULTS: 'on' })),
     ...set,
   };
   const config = parseConfig(env);
+  requireNamedProvider(config.payments);
   if (isStripe && isBundled) {
     required('STRIPE_SECRET_KEY', config.payments.stripe.secretKey, 'PAYMENT_PROVIDER=stripe');
   }

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { isFromFile } from '../platform/config.js';
-import { paymentWarning } from '../platform/payment-config.js';
 import { urlWarnings } from '../platform/postgres/url.js';
 import { shellWord } from '../util/shell-word.js';
 import type { StackSettings } from './environment.js';
@@ -61,8 +60,6 @@ function stripeRows(
   api: string,
 ): readonly (readonly [string, string])[] {
   const { provider, isLive, stripe } = config.payments;
-  const warning = paymentWarning(config.payments);
-  if (warning !== undefined) return [['Warning', warning]];
   if (provider !== 'stripe') return [];
   const mode = isLive ? 'LIVE mode: orders move real money' : 'test mode';
   return [

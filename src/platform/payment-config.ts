@@ -1,5 +1,6 @@
 import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.js';
 import { readSection } from './settings/setting.js';
+import { ConfigError } from './variables.js';
 import type { Credential, Variables } from './variables.js';
 
 export { PAYMENT_CAPABILITIES } from './settings/services.js';
@@ -10,10 +11,17 @@ export const DEMO_TOKENS: ReadonlySet<string> = new Set(['demo-token', 'ops-toke
 
 export type PaymentConfig = Readonly<ReturnType<typeof readPaymentConfig>>;
 
-/** Returns a warning for a configuration that looks as if it took money, but does not. */
-export function paymentWarning({ provider, stripe }: PaymentConfig): string | undefined {
-  if (provider === 'stripe' || stripe.secretKey === undefined) return undefined;
-  return 'STRIPE_SECRET_KEY is set without PAYMENT_PROVIDER=stripe, so no money moves through the bundled payment service';
+/**
+ * Stops a start that looks as if it took money, but would confirm orders on the demo ledger. The commands do not check
+ * this, because `stripe-check` needs only the key.
+ *
+ * @throws ConfigError
+ */
+export function requireNamedProvider({ provider, stripe }: PaymentConfig): void {
+  if (provider !== undefined || stripe.secretKey === undefined) return;
+  throw new ConfigError([
+    'PAYMENT_PROVIDER must be set, because STRIPE_SECRET_KEY is: stripe to charge with that key, or demo to ignore it.',
+  ]);
 }
 
 export const isLiveKey = (key = ''): boolean => /^[sr]k_live_/.test(key.trim());

@@ -76,7 +76,8 @@ export function readConfig(variables: Variables) {
     inventoryUrl: inventory.url,
     /** Undefined leaves the worker unversioned. */
     workerVersion: isVersioned ? { deploymentName, buildId } : undefined,
-    orderDefaults: values.orderDefaults ?? payments.provider === 'demo',
+    /** Undefined leaves it to the payment service, which says whether it is the demo. */
+    orderDefaults: values.orderDefaults ?? (payments.provider === 'stripe' ? false : undefined),
     /** Undefined is no limit. */
     maxActivitiesPerSecond: activityLimit || undefined,
     faults: values.faults && !payments.isLive,

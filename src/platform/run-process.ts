@@ -4,7 +4,7 @@ import { configOfProcess } from './config.js';
 import type { Config } from './config.js';
 import { allowSlowHandshakes } from './handshake.js';
 import { createLogger } from './logger.js';
-import { paymentWarning } from './payment-config.js';
+import { requireNamedProvider } from './payment-config.js';
 import { urlWarnings } from './postgres/url.js';
 import { startTracing } from './tracing/start.js';
 
@@ -21,10 +21,9 @@ export async function runProcess(
   const logger = createLogger(name, config.logLevel);
   // Node would print warnings, such as pg's about sslmode, as plain text.
   process.removeAllListeners('warning').on('warning', (err) => logger.warn({ err }, err.name));
-  const warning = paymentWarning(config.payments);
-  if (warning !== undefined && name !== 'inventory') logger.warn(warning);
   for (const ignored of urlWarnings(config)) logger.warn(ignored);
   try {
+    if (name !== 'inventory') requireNamedProvider(config.payments);
     // Tracing must start before anything that it instruments is created.
     await startTracing(name, config, logger);
     await run(config, logger);

@@ -6,6 +6,9 @@ const TOKEN_BYTES = 32;
 /** Lets people and secret scanners recognize a token. */
 const TOKEN_PREFIX = 'osaga_';
 
+/** Docker Compose's default for INVENTORY_TOKEN, which is public. */
+export const COMPOSE_INVENTORY_TOKEN = 'inventory-local-only';
+
 export const mintToken = (): string =>
   TOKEN_PREFIX + randomBytes(TOKEN_BYTES).toString('base64url');
 

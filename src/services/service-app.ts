@@ -5,7 +5,7 @@ import { createHttpApp, unavailable } from '../platform/http/app.js';
 import type { HttpApp } from '../platform/http/app.js';
 import { createTokenCheck, unauthorized } from '../platform/http/bearer-token.js';
 import { PROBES } from '../platform/http/connections.js';
-import { isFromOutside } from '../platform/http/local-host.js';
+import { isFromOutside, namesPublicHost } from '../platform/http/local-host.js';
 import { allowEmptyBody } from '../platform/http/no-body.js';
 import { addProblemRoutes } from '../platform/http/problem-routes.js';
 import { Problem } from '../platform/http/problem.js';
@@ -15,6 +15,7 @@ import { addStartupRoute } from '../platform/http/startup-route.js';
 import { addMetricsRoute } from '../platform/metrics/route.js';
 import type { DatabaseName } from '../platform/postgres/migrate.js';
 import { checkDatabase, createStartupCheck } from '../platform/postgres/startup.js';
+import { COMPOSE_INVENTORY_TOKEN } from '../platform/tokens.js';
 import { within } from '../util/within.js';
 import { createCallLog } from './call-log.js';
 import { createFaults, FaultList } from './faults.js';
@@ -94,7 +95,7 @@ function rejectBrowsers(
 ): void {
   app.addHook('onRequest', (request, _reply, done) => {
     const isBrowser =
-      request.headers.origin !== undefined || (isLocalOnly && isFromOutside(request));
+      request.headers.origin !== undefined || (isLocalOnly && namesPublicHost(request));
     const isAllowed = !isBrowser || browserRoutes.includes(request.routeOptions.url ?? '');
     done(
       isAllowed ? undefined : new Problem(PROTOCOL_PROBLEMS['forbidden'], { detail: NO_BROWSERS }),
@@ -105,13 +106,19 @@ function rejectBrowsers(
 /** Probes and readers of a problem's `type` link have no token. These routes reveal no data. */
 const PUBLIC_ROUTES: ReadonlySet<string> = new Set([...PROBES, '/problems/:slug']);
 
+const PUBLIC_TOKEN =
+  'The default token is public, so it works only at local addresses, and not through a proxy. Set INVENTORY_TOKEN.';
+
 /** Requires a bearer token on all other paths, including unknown ones. */
 function requireToken(app: HttpApp, token: string, browserRoutes: readonly string[]): void {
   const open = new Set([...PUBLIC_ROUTES, ...browserRoutes]);
   const isAllowed = createTokenCheck(token);
   app.addHook('onRequest', (request, _reply, done) => {
     const isOpen = open.has(request.routeOptions.url ?? '');
-    done(isOpen || isAllowed(request) ? undefined : unauthorized());
+    if (isOpen) done();
+    else if (token === COMPOSE_INVENTORY_TOKEN && isFromOutside(request))
+      done(unauthorized(PUBLIC_TOKEN));
+    else done(isAllowed(request) ? undefined : unauthorized());
   });
 }
 

@@ -15,6 +15,20 @@ describe('authentication', () => {
   });
 });
 
+const FORWARDING_HEADERS = {
+  Forwarded: 'for=192.0.2.7',
+  Via: '1.1 Caddy',
+  'CDN-Loop': 'cloudflare',
+  'X-Forwarded-For': '',
+  'X-Forwarded-Host': 'localhost',
+  'X-Forwarded-Proto': 'https',
+  'X-Original-Forwarded-For': '192.0.2.7',
+  'X-Real-IP': '127.0.0.1',
+  'True-Client-IP': '192.0.2.7',
+  'CF-Connecting-IP': '192.0.2.7',
+  'X-Envoy-External-Address': '192.0.2.7',
+};
+
 describe('a public demo token', () => {
   const PROXY = '10.0.0.1';
   let unknownCount = 0;
@@ -52,7 +66,7 @@ describe('a public demo token', () => {
 
   const PRIVATE = (
     '127.0.0.1:3000 192.168.1.7 [::1]:3000 localhost:3000 LOCALHOST api:3000 desk.localhost:3000 ' +
-    'laptop.local api.shop.internal a.test. orders.svc.local:1'
+    'laptop.local api.shop.internal a.test. orders.svc.local:1 shop-api.default.svc:3000'
   ).split(' ');
   const PUBLIC = (
     'evil.example:3000 evil.example. EVIL.EXAMPLE localhost.evil.example 127.0.0.1.evil.example ' +
@@ -80,23 +94,19 @@ describe('a public demo token', () => {
     assert.doesNotMatch(body, /evil|demo-token/);
   });
 
-  it('is rejected behind a trusted proxy, whose clients can send any host', async () => {
-    const passedOn = { host: 'localhost', 'x-forwarded-for': '192.0.2.7' };
+  for (const [header, value] of Object.entries(FORWARDING_HEADERS)) {
+    it(`is rejected with ${header}, whether the proxy is trusted or not`, async () => {
+      const passedOn = { host: '127.0.0.1:3000', [header]: value };
 
-    assert.equal((await ask(passedOn, 'demo-token', PROXY)).statusCode, 401);
-    assert.equal((await ask(passedOn, 'own-token', PROXY)).statusCode, 200);
+      for (const proxy of [PROXY, '127.0.0.1']) {
+        assert.equal((await ask(passedOn, 'demo-token', proxy)).statusCode, 401);
+        assert.equal((await ask(passedOn, 'ops-token', proxy)).statusCode, 401);
+        assert.equal((await ask(passedOn, 'own-token', proxy)).statusCode, 200);
+      }
+    });
+  }
+
+  it('is accepted directly from the address of a trusted proxy', async () => {
     assert.equal((await ask({ host: 'localhost' }, 'demo-token', PROXY)).statusCode, 200);
-  });
-
-  it('is rejected if a trusted proxy forwards a public host', async () => {
-    const host = '127.0.0.1:3000';
-    const forwarded = { 'x-forwarded-host': 'evil.example' };
-    const local = { 'x-forwarded-host': 'localhost' };
-
-    assert.equal((await ask({ host, ...forwarded }, 'demo-token', PROXY)).statusCode, 401);
-    assert.equal((await ask({ host, ...local }, 'demo-token', PROXY)).statusCode, 200);
-    // A page that uses DNS rebinding can send this header too.
-    const page = { host: 'evil.example', ...local };
-    assert.equal((await ask(page, 'demo-token', PROXY)).statusCode, 401);
   });
 });

@@ -26,6 +26,7 @@ describe('an API process without API_KEYS', () => {
         PORT: String(port),
         DATABASE_URL: databaseUrl,
         TEMPORAL_ADDRESS: `127.0.0.1:${nowhere}`,
+        PAYMENT_URL: `http://127.0.0.1:${nowhere}`,
       },
     });
     return { ...api, url: `http://127.0.0.1:${port}` };

@@ -85,6 +85,7 @@ export async function startApi(options: StackOptions = {}) {
   const config = configFor(`test-${randomUUID()}`, {
     payment: nowhere,
     inventory: nowhere,
+    orderDefaults: true,
     ...options.config,
   });
   const logLines: string[] = [];

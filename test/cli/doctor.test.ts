@@ -63,11 +63,8 @@ describe('doctor', () => {
     );
   });
 
-  const deploymentAt = (url: string, env = {}) =>
-    findDeployment(
-      { ...env, ORDER_SAGA_URL: url, PAYMENT_URL: url, INVENTORY_URL: url },
-      USES.doctor,
-    );
+  const deploymentAt = (url: string) =>
+    findDeployment({ ORDER_SAGA_URL: url, PAYMENT_URL: url, INVENTORY_URL: url }, USES.doctor);
 
   for (const [status, body, expected] of [
     [404, '', 'warn'],
@@ -88,10 +85,9 @@ describe('doctor', () => {
   }
 
   const events = () => Promise.resolve({ events: [] });
-  for (const [title, traits, env, expected] of [
-    ['warns of a provider without events', {}, {}, ['provider events']],
-    ['warns of defaults with a live provider', { events, isLive: true }, {}, ['order defaults']],
-    ['accepts one without defaults', { events, isLive: true }, { ORDER_DEFAULTS: 'off' }, []],
+  for (const [title, traits, expected] of [
+    ['warns of a provider without events', {}, ['provider events']],
+    ['accepts a live provider with events', { events, isLive: true }, []],
   ] as const) {
     it(title, async () => {
       const { pool, drop } = await createDatabase('payment');
@@ -103,7 +99,7 @@ describe('doctor', () => {
       try {
         const url = await app.listen({ host: '127.0.0.1', port: 0 });
 
-        const [, ...checks] = await paymentChecks(await deploymentAt(url, env));
+        const [, ...checks] = await paymentChecks(await deploymentAt(url));
 
         assert.deepEqual(
           checks.filter(({ state }) => state === 'warn').map(({ name }) => name),

@@ -38,6 +38,8 @@ for (const setting of ['PUBLIC_URL', 'X-Forwarded-Prefix'] as const) {
     beforeEach(async () => {
       failures = [];
       page = await browser.newPage();
+      const tokens = JSON.stringify({ tenant: 'proxied-token', operator: '' });
+      await page.addInitScript(`sessionStorage.setItem('order-desk-tokens', '${tokens}')`);
       page.on('pageerror', ({ message }) => failures.push(message));
       page.on('response', (response) => {
         if (response.status() >= 400) failures.push(`${response.status()} ${response.url()}`);

@@ -152,6 +152,32 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
     }
   });
 
+  it('serves the metrics to a direct scrape, and the inventory only with a token', async () => {
+    const inventory = `http://127.0.0.1:${shop.settings.INVENTORY_PORT}`;
+    const targets = ['api:3000', 'worker:3100', 'payment:3001', 'inventory:3002'];
+
+    for (const target of targets)
+      await shop.compose(
+        'exec',
+        '-T',
+        'worker',
+        'node',
+        'deploy/app/ready.js',
+        `http://${target}/metrics`,
+      );
+
+    assert.equal((await fetch(`${inventory}/stock/DEFAULT`)).status, 401);
+  });
+
+  it('does not start with a Stripe key and no provider', async () => {
+    const { exitCode, output } = await shop.shell(
+      'STRIPE_SECRET_KEY=sk_test_1 docker compose run --rm --no-deps -T payment',
+    );
+
+    assert.equal(exitCode, 1);
+    assert.match(output, /PAYMENT_PROVIDER must be set/);
+  });
+
   it('restarts the named processes', async () => {
     await paste(take(/compose restart/));
 

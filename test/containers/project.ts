@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { atExit, temporaryFolder } from '../support/cleanup.js';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.js';
 import { copyCheckout } from '../support/packages.js';
 import { execute, runProcess } from '../support/process.js';
 import type { Finished } from '../support/process.js';
@@ -88,7 +89,7 @@ export async function createProject() {
     ...apiClient(urlOf(settings.PORT)),
     apiUrl: urlOf(settings.PORT),
     payment: probe(urlOf(settings.PAYMENT_PORT)),
-    inventory: probe(urlOf(settings.INVENTORY_PORT)),
+    inventory: probe(urlOf(settings.INVENTORY_PORT), COMPOSE_INVENTORY_TOKEN),
     /** Runs a script in the project's folder, until a command fails. */
     shell: (script: string): Promise<Finished> => runProcess('sh', ['-e', '-c', script], options),
     containerOf: async (service: string): Promise<Container> =>

@@ -108,6 +108,12 @@ describe('the Helm chart:', () => {
     }
   });
 
+  it('names the demo to a payment service that has a Stripe key', async () => {
+    const objects = await render(DEMO, { secrets: secretsFor(['STRIPE_SECRET_KEY']) });
+
+    assert.equal(envOf(podOf(objects, 'payment'))['PAYMENT_PROVIDER'], 'demo');
+  });
+
   it('turns on all capabilities of the bundled services, unless env limits them', async () => {
     const all = configOf(podOf(await render(DEMO), 'api'));
     const limited = await render(DEMO, { env: { PAYMENT_CAPABILITIES: 'refunds' } });

@@ -8,9 +8,16 @@ const MISTAKES: Readonly<Record<string, readonly [Values, RegExp]>> = {
   'no payment provider': [{ payment: { provider: '' } }, /payment\.provider is required/],
   'an empty payment provider': ['payment:\n  provider:\n', /payment\.provider is required/],
   'an unknown provider': [{ payment: { provider: 'Stripe' } }, /payment.provider.*stripe.*demo/],
-  'a Stripe key beside the demo': [
-    { secrets: secretsFor(['STRIPE_SECRET_KEY']) },
-    /STRIPE_SECRET_KEY is set, but payment\.provider is not stripe/,
+  'a Stripe key without a provider': [
+    { payment: { provider: '' }, secrets: secretsFor(['STRIPE_SECRET_KEY']) },
+    /payment\.provider is required/,
+  ],
+  'a Stripe key without the bundled service': [
+    {
+      payment: { enabled: false, provider: '', url: 'https://pay.example.com' },
+      secrets: secretsFor(['STRIPE_SECRET_KEY']),
+    },
+    /STRIPE_SECRET_KEY is set, but payment\.enabled is false/,
   ],
   'Stripe without its key': [{ payment: { provider: 'stripe' } }, /STRIPE_SECRET_KEY is required/],
   'a provider in env': [
@@ -87,9 +94,9 @@ const MISTAKES: Readonly<Record<string, readonly [Values, RegExp]>> = {
     { api: { autoscaling: { enabled: true }, resources: { requests: null } } },
     /api\.resources\.requests\.cpu is required/,
   ],
-  'an ingress without its host, its subnet and a token for the metrics': [
+  'an ingress without its host and its subnet': [
     { ingress: { enabled: true } },
-    /ingress\.host is required.*TRUST_PROXY is required.*METRICS_TOKEN is required/s,
+    /ingress\.host is required.*TRUST_PROXY is required/s,
   ],
 };
 
@@ -99,6 +106,14 @@ describe('the Helm chart rejects', () => {
       render(),
       /image\.repository.*temporal\.address.*payment\.provider.*secrets\.DATABASE_URL/s,
     );
+  });
+
+  it('the bundled inventory without its token', async () => {
+    const secrets = secretsFor(
+      Object.keys(DEMO.secrets).filter((name) => name !== 'INVENTORY_TOKEN'),
+    );
+
+    await assert.rejects(render({ ...DEMO, secrets }), /secrets\.INVENTORY_TOKEN is required/);
   });
 
   it("a release's name that cannot begin a Service's name", async () => {

@@ -39,6 +39,7 @@ const MARKERS = {
   cardDigest: sha256(CARD),
   dashedCardDigest: sha256(DASHED_CARD),
   token: 'demo-token',
+  proxiedToken: 'proxied-token',
   operatorToken: 'ops-token',
 } as const;
 type Marker = keyof typeof MARKERS;
@@ -85,6 +86,7 @@ describe('guarantee: nothing leaks', () => {
     prefer: `${MARKERS.header}; a=${MARKERS.header}`,
     accept: `text/${MARKERS.header}`,
   };
+  const proxied = { headers, token: MARKERS.proxiedToken };
 
   const expectStatus = (response: WireResponse, ...statuses: readonly number[]): WireResponse => {
     assert.ok(statuses.includes(response.status), `${response.status} ${response.text}`);
@@ -114,9 +116,9 @@ describe('guarantee: nothing leaks', () => {
     await stack.inventory.json(`/stock/${MARKERS.sku}`, { method: 'PUT', body: '{"onHand":5}' });
     const items = [{ sku: MARKERS.sku, quantity: 1 }];
     const key = MARKERS.key;
-    const placed = expectStatus(await stack.post({ ...order, items }, { key, headers }), 201);
-    expectStatus(await stack.post({ ...order, items }, { key, headers }), 201);
-    expectStatus(await stack.post({ ...order, amount: 2_000 }, { key, headers }), 409);
+    const placed = expectStatus(await stack.post({ ...order, items }, { key, ...proxied }), 201);
+    expectStatus(await stack.post({ ...order, items }, { key, ...proxied }), 201);
+    expectStatus(await stack.post({ ...order, amount: 2_000 }, { key, ...proxied }), 409);
     expectStatus(await stack.post({ ...order, paymentMethod: MARKERS.paymentMethod }), 402);
     const orderId = String(placed.json['orderId']);
     expectStatus(
@@ -150,7 +152,7 @@ describe('guarantee: nothing leaks', () => {
         { ...order, items: [{ sku: 'DEFAULT', quantity: 1, note: { a: [card] } }] },
       ]),
     ];
-    for (const body of bodies) expectStatus(await stack.post(body, { key, headers }), 400);
+    for (const body of bodies) expectStatus(await stack.post(body, { key, ...proxied }), 400);
     expectStatus(await stack.post(order, { key: CARD }), 400);
     expectStatus(await stack.post(order, { key: DASHED_CARD }), 400);
     expectStatus(await stack.post(order, { key: `${key} ${key}` }), 400);
@@ -166,7 +168,7 @@ describe('guarantee: nothing leaks', () => {
       `/problems/${MARKERS.address}`,
       `/healthz/${MARKERS.address}`,
     ])
-      expectStatus(await fetchAs('demo-token', path, headers), 400, 404, 405);
+      expectStatus(await fetchAs(MARKERS.proxiedToken, path, headers), 400, 404, 405);
   }
 
   async function resolveCompensation(): Promise<void> {

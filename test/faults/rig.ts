@@ -169,6 +169,8 @@ export async function startRig(options: RigOptions = {}): Promise<Rig> {
   const environments: Record<RoleName, Environment> = {
     api: {
       PORT: String(ports.api),
+      // This API has no link to the payment service, so it cannot learn that it is the demo.
+      ORDER_DEFAULTS: 'on',
       DATABASE_URL: through(links['api-postgres'], orders.url()),
       ...temporalAt(links['api-temporal']),
     },

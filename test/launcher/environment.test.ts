@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { servicesToStart } from '../../src/launcher/bundled-services.js';
 import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.js';
 import { parseConfig } from '../../src/platform/config.js';
+import { freePort } from '../../src/platform/http/free-port.js';
+import { temporaryFolder } from '../support/cleanup.js';
 
 describe('the environment of the processes of npm start', () => {
   const joiningWith = (env: Record<string, string>) =>
@@ -24,8 +29,46 @@ describe('the environment of the processes of npm start', () => {
     assert.ok(payment.length > 40 && inventory.length > 40);
     assert.notEqual(payment, inventory);
     assert.notEqual(payment, tokensWith({ HOST }).payment);
-    for (const env of [{}, { HOST, FAULTS: 'on' }]) {
-      assert.deepEqual(tokensWith(env), { payment: undefined, inventory: undefined });
+    assert.deepEqual(tokensWith({}), { payment: undefined, inventory: undefined });
+  });
+
+  it('has an inventory token with FAULTS on too, if other machines can reach the service', () => {
+    const { payment, inventory } = tokensWith({ HOST, FAULTS: 'on' });
+
+    assert.equal(payment, undefined);
+    assert.ok(inventory);
+  });
+
+  it('leaves out the bundled inventory if the user’s own replaces it and it would need a token', async () => {
+    const env = {
+      HOST,
+      INVENTORY_URL: 'http://stock.test',
+      INVENTORY_PORT: String(await freePort()),
+    };
+    const said: string[] = [];
+    const servicesWith = (more: object) =>
+      servicesToStart(stackSettings({ ...env, ...more }), (line) => said.push(line));
+
+    assert.deepEqual(await servicesWith({}), ['payment']);
+    assert.deepEqual(await servicesWith({ INVENTORY_TOKEN: 'own' }), ['payment', 'inventory']);
+    assert.match(said.join(), /INVENTORY_URL is set, and INVENTORY_TOKEN is not/);
+  });
+
+  it('has the order defaults only for the bundled demo', () => {
+    assert.equal(joiningWith({})['ORDER_DEFAULTS'], 'on');
+    assert.equal(joiningWith({ PAYMENT_URL: 'http://own.test' })['ORDER_DEFAULTS'], undefined);
+  });
+
+  it('needs a provider beside a Stripe key, also one in a file', () => {
+    const file = join(temporaryFolder('key'), 'key');
+    writeFileSync(file, 'sk_test_1\n');
+
+    for (const key of [{ STRIPE_SECRET_KEY: 'sk_test_1' }, { STRIPE_SECRET_KEY_FILE: file }]) {
+      assert.throws(
+        () => stackSettings({ ...key, PAYMENT_PROVIDER: '' }),
+        /PAYMENT_PROVIDER must be set/,
+      );
+      assert.equal(joiningWith({ ...key, PAYMENT_PROVIDER: 'demo' })['PAYMENT_PROVIDER'], 'demo');
     }
   });
 
@@ -103,6 +146,7 @@ describe('the environment of the processes of npm start', () => {
 
     const joining = joiningWith({
       ...shared,
+      PAYMENT_PROVIDER: 'demo',
       STRIPE_SECRET_KEY: 'sk_test_hidden',
       STRIPE_WEBHOOK_SECRET: 'whsec_hidden',
       OTEL_EXPORTER_OTLP_HEADERS: 'authorization=hidden',

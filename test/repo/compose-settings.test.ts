@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
 import { parseConfig } from '../../src/platform/config.js';
+import { requireNamedProvider } from '../../src/platform/payment-config.js';
 import { SETTINGS } from '../../src/platform/settings/index.js';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.js';
 import { ROOT } from '../support/build.js';
 
 interface Service {
@@ -65,7 +67,9 @@ describe('the services of docker-compose.yml', () => {
 
     assert.ok(given.length > 50 && interpolated.length > 50);
     assert.deepEqual(
-      [...given, ...interpolated].filter((name) => !SETTINGS.some((row) => row.name === name)),
+      [...given, ...interpolated].filter(
+        (name) => !SETTINGS.some((row) => row.name === name.replace(/_FILE$/, '')),
+      ),
       [],
     );
   });
@@ -121,6 +125,27 @@ describe('the services of docker-compose.yml', () => {
     assert.equal(configOf('api', test).orderDefaults, false);
     const live = { ...stripe, STRIPE_SECRET_KEY: 'sk_live_1' };
     assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);
+  });
+
+  it('name no provider for the user, so that a Stripe key alone stops the start', () => {
+    for (const service of ['api', 'payment']) {
+      const { payments } = configOf(service, { STRIPE_SECRET_KEY: 'sk_test_1' });
+
+      assert.throws(() => requireNamedProvider(payments), /PAYMENT_PROVIDER must be set/);
+    }
+    assert.throws(
+      () => configOf('payment', { STRIPE_SECRET_KEY_FILE: '/not/mounted' }),
+      /STRIPE_SECRET_KEY cannot be read/,
+    );
+  });
+
+  it('share a default token for the inventory, which yields to the login in your own URL', () => {
+    for (const service of ['inventory', 'stock', 'worker', 'api'])
+      assert.equal(configOf(service, { FAULTS: 'on' }).inventory.token, COMPOSE_INVENTORY_TOKEN);
+
+    const { token, login } = configOf('worker', { INVENTORY_URL: 'http://u:p@own.test' }).inventory;
+
+    assert.deepEqual([token, login], [undefined, 'u:p']);
   });
 
   it('tag the image with the version in package.json', () => {

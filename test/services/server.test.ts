@@ -6,6 +6,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { freePort } from '../../src/platform/http/free-port.js';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.js';
 import { built } from '../support/build.js';
 import { createDatabase } from '../support/postgres.js';
 import type { TestDatabase } from '../support/postgres.js';
@@ -136,7 +137,32 @@ describe('service processes', () => {
     api.close();
   });
 
-  it('warn if other hosts can reach them and no token is set', async () => {
+  it('do not serve the inventory to other hosts without a token', async () => {
+    for (const env of [{ HOST: '0.0.0.0' }, { HOST: '::', FAULTS: 'on' }]) {
+      const { exitCode, output } = await startOn('inventory', env);
+
+      assert.equal(await exitCode, 1);
+      assert.match(output(), /INVENTORY_TOKEN must be set .*HOST=/);
+    }
+  });
+
+  it('take Compose’s default token only directly, and another through a proxy too', async () => {
+    for (const [token, expected] of [
+      [COMPOSE_INVENTORY_TOKEN, 401],
+      ['secret', 200],
+    ] as const) {
+      const { url } = await startOn('inventory', { INVENTORY_TOKEN: token });
+      await until(isReady(url));
+      const headers = { authorization: `Bearer ${token}` };
+
+      const direct = await fetch(`${url}/calls`, { headers });
+      const proxied = await fetch(`${url}/calls`, { headers: { ...headers, via: '1.1 proxy' } });
+
+      assert.deepEqual([direct.status, proxied.status], [200, expected]);
+    }
+  });
+
+  it('warn if other hosts can reach the payment service and no token is set', async () => {
     const shared = { HOST: '0.0.0.0' };
     const open = await startOn('payment', shared);
     const closed = await startOn('inventory', { ...shared, INVENTORY_TOKEN: 'secret' });

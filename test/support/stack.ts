@@ -68,7 +68,8 @@ let sharedSettings: object | undefined;
 let secondApi: Promise<string> | undefined;
 
 const SHARED = {
-  API_KEYS: 'demo:demo-token,other:other-token,hostile:hostile-token',
+  // `demo-token` is public, so it does not work with a proxy's headers.
+  API_KEYS: 'demo:demo-token,other:other-token,hostile:hostile-token,demo:proxied-token',
   SPLIT_ROLES: 'off',
 };
 

@@ -175,11 +175,14 @@ async function documentOf(origin: string): Promise<OpenAPIV3_1.Document> {
 }
 
 /** A client for a service's inspection and fault routes. */
-export function probe(url: string): ServiceProbe {
+export function probe(url: string, token?: string): ServiceProbe {
   const json = async (path: string, init?: RequestInit): Promise<Record<string, unknown>> => {
     const response = await fetch(`${url}${path}`, {
       ...init,
-      headers: { 'content-type': 'application/json' },
+      headers: {
+        'content-type': 'application/json',
+        ...(token && { authorization: `Bearer ${token}` }),
+      },
     });
     const text = await response.text();
     assert.ok(response.ok, `${path} returned ${response.status}: ${text}`);

@@ -44,6 +44,7 @@ describe('a starting process', () => {
       TEMPORAL_ADDRESS: (await sharedTemporal()).address,
       TASK_QUEUE: randomUUID(),
       API_KEYS: 'shop:token',
+      ORDER_DEFAULTS: 'off',
       INVENTORY_TOKEN: 'token',
       [`${urlVariable}_FILE`]: join(folder, 'url'),
       [portVariable]: String(port),
@@ -73,7 +74,7 @@ describe('a starting process', () => {
       await pool.query(`create table last as select * from schema_versions order by version desc limit 1;
         delete from schema_versions where version in (select version from last)`);
       const newest = Number((await pool.query<{ version: string }>('table last')).rows[0]?.version);
-      const { read, startupSays, statusOf } = await start(name, url);
+      const { read, startupSays, statusOf, url: server } = await start(name, url);
 
       await startupSays(`schema at version ${newest - 1} of ${newest}`);
       assert.deepEqual([await statusOf('/startupz'), await statusOf('/readyz')], [503, 503]);
@@ -85,6 +86,8 @@ describe('a starting process', () => {
       assert.equal(await statusOf('/startupz'), 200);
       const metric = `order_saga_build_info{version="${packageJson.version}"} 1`;
       assert.ok((await read('/metrics')).includes(metric));
+      const proxied = await fetch(`${server}/metrics`, { headers: { 'x-real-ip': '192.0.2.7' } });
+      assert.equal(proxied.status, 401);
     });
   }
 
@@ -145,13 +148,27 @@ describe('a starting process', () => {
     assert.equal(await statusOf('/readyz'), 200);
   });
 
-  it('warns of a Stripe key that it does not use', async () => {
+  it('ignores a Stripe key if the demo is named', async () => {
     const { url } = await databaseOf('payment');
+    const named = { PAYMENT_PROVIDER: 'demo', STRIPE_SECRET_KEY: 'sk_live_secret' };
 
-    const payment = await start('payment', url, { STRIPE_SECRET_KEY: 'sk_live_secret' });
+    const payment = await start('payment', url, named);
 
-    await payment.prints('without PAYMENT_PROVIDER=stripe');
-    assert.doesNotMatch(payment.output(), /sk_live_secret/);
     assert.equal(await payment.read('/demo'), '{"demo":true}');
   });
+
+  for (const name of ['api', 'payment']) {
+    it(`${name} stops at a Stripe key without a provider`, async () => {
+      const env = { STRIPE_SECRET_KEY: 'sk_live_secret' };
+
+      const refused = startProcess(process.execPath, ['bin/order-saga.js', 'start', name], {
+        cwd: ROOT,
+        env,
+      });
+
+      assert.equal(await refused.exitCode, 1);
+      assert.match(refused.output(), /PAYMENT_PROVIDER must be set, because STRIPE_SECRET_KEY is/);
+      assert.doesNotMatch(refused.output(), /sk_live_secret/);
+    });
+  }
 });

@@ -98,7 +98,7 @@ service:
   # Some ingress controllers, such as GKE's, take their timeouts from here.
   annotations: {}
 
-# Exposes the API. It requires secrets.METRICS_TOKEN and env.TRUST_PROXY.
+# Exposes the API. It requires env.TRUST_PROXY.
 ingress:
   enabled: false
   host: ''

@@ -13,8 +13,8 @@ import type { RateLimits } from './rate-limits.js';
 import type { StoredTokens } from './stored-tokens.js';
 
 const DEMO_TOKEN_DETAIL =
-  'This demo token is public, so it works only at local addresses. Set your own tokens in API_KEYS and ' +
-  'OPERATOR_KEYS, or create them with "npx order-saga clients".';
+  'This demo token is public, so it works only at local addresses, and not through a proxy. Set your own tokens ' +
+  'in API_KEYS and OPERATOR_KEYS, or create them with "npx order-saga clients".';
 
 /** The owner of a token. A token from the environment may belong to both a tenant and an operator. */
 interface Bearer {

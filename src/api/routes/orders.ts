@@ -11,6 +11,7 @@ import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
 import { rejectCardData } from '../hooks/reject-card-data.js';
 import { component } from '../openapi/components.js';
 import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
+import { createDefaultsCheck } from '../orders/order-defaults.js';
 import { orderOf } from '../orders/order-input.js';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
 import type { OrderRules } from '../orders/order-limits.js';
@@ -41,6 +42,12 @@ const OUTCOME_SLUGS = [...new Set(Object.values(OUTCOME_PROBLEMS).map(({ slug })
 /** `POST /orders` and `GET /orders/{orderId}`. */
 export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, orders, readOrder, documents, payments, config: rules } = context;
+  const hasDefaults = createDefaultsCheck(rules);
+  // Asks early, so that the demo's first order does not depend on the payment service being up.
+  app.addHook('onListen', (done) => {
+    void hasDefaults();
+    done();
+  });
 
   app.post(
     '/orders',
@@ -51,7 +58,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
         tags: ['orders'],
         summary: 'Place an order',
         description:
-          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Once that response has expired, the key gets `409 idempotency-key-expired`, and never places another order. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
+          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Once that response has expired, the key gets `409 idempotency-key-expired`, and never places another order. `currency`, `items` and `paymentMethod` are required, unless the payment provider is the demo or `ORDER_DEFAULTS` is on. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
         querystring: NoQuery,
         body: PlaceOrderBody,
         documentedBody: documentedBody(rules),
@@ -82,7 +89,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
     async (request, reply) => {
       const { body } = request;
       requireDistinctSkus(body.items);
-      const detail = exceededLimit(body, rules);
+      const detail = await exceededLimit(body, rules, hasDefaults);
       // A client that got an error for an accepted order would place it again under a new key.
       if (detail !== undefined && !(await request.isRepeat(orders))) throw invalid(detail);
       const tenant = authentication.tenantOf(request);
@@ -128,5 +135,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
 
 function documentedBody({ maxAmount, orderDefaults }: OrderRules): object {
   const body = placeOrderBody(maxAmount);
-  return orderDefaults ? body : { ...body, required: [...body.required, ...FIELDS_WITH_DEFAULTS] };
+  return orderDefaults === false
+    ? { ...body, required: [...body.required, ...FIELDS_WITH_DEFAULTS] }
+    : body;
 }

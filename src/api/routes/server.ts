@@ -25,7 +25,7 @@ export function addServerRoutes(app: HttpApp, { config, reader, metrics }: Route
         tags: ['server'],
         summary: 'Read the metrics of this process',
         description:
-          'The metrics are in the Prometheus text format. If `METRICS_TOKEN` is set, send it as a bearer token.',
+          'The metrics are in the Prometheus text format. If `METRICS_TOKEN` is set, send it as a bearer token. Without it, a request through a proxy or to a public host name gets 401.',
         response: {
           200: {
             description: 'The metrics.',

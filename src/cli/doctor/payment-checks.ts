@@ -33,13 +33,7 @@ export async function paymentChecks(
     ...(isStripe ? [check('Stripe webhooks', 'See "API".', () => webhooks(api))] : []),
   ]);
   const report = await reading.catch(() => undefined);
-  return [
-    settings,
-    ...checks,
-    ...findingChecks(report),
-    ...eventsCheck(report),
-    ...defaultsCheck(report, config.orderDefaults),
-  ];
+  return [settings, ...checks, ...findingChecks(report), ...eventsCheck(report)];
 }
 
 function eventsCheck(report: Body | undefined): readonly Check[] {
@@ -49,15 +43,6 @@ function eventsCheck(report: Body | undefined): readonly Check[] {
     'Implement it, or run "audit" regularly. See docs/your-shop.md#your-payment-provider.',
   );
   return [{ name: 'provider events', ...found }];
-}
-
-function defaultsCheck(report: Body | undefined, hasDefaults: boolean): readonly Check[] {
-  if (!hasDefaults || report?.['livemode'] !== true) return [];
-  const found = warn(
-    'ORDER_DEFAULTS is on with a live provider, so an order without a currency is charged in JPY',
-    'Set ORDER_DEFAULTS=off here and at the API.',
-  );
-  return [{ name: 'order defaults', ...found }];
 }
 
 /** What each finding of the payment service means, and whether checkout or refunds fail because of it. */
@@ -116,11 +101,9 @@ export async function readProvider(payment: Service): Promise<Body | undefined> 
 const USE_STRIPE =
   'Start the payment service with PAYMENT_PROVIDER=stripe, or correct PAYMENT_URL.';
 
-function demoResult({ url }: Service, { provider, stripe }: PaymentConfig): Result {
+function demoResult({ url }: Service, { provider }: PaymentConfig): Result {
   const demo = 'demo: no money moves';
-  if (provider === 'stripe') return fail(`${notStripe(url)} (${demo})`, USE_STRIPE);
-  if (stripe.secretKey === undefined) return ok(demo);
-  return warn(`${demo}, although STRIPE_SECRET_KEY is set`, USE_STRIPE);
+  return provider === 'stripe' ? fail(`${notStripe(url)} (${demo})`, USE_STRIPE) : ok(demo);
 }
 
 const notStripe = (url: string): string =>

@@ -18,7 +18,7 @@ import { Responses } from './responses.js';
 
 const MAX_ATTEMPTS = 30;
 const AT_ONCE = 20;
-/** With `ORDER_DEFAULTS=off`, the API does not fill these in. */
+/** The API fills these in only for the demo payment provider. */
 const DEFAULTS = { items: [{ sku: 'DEFAULT', quantity: 1 }], paymentMethod: 'pm_ok' };
 const FIRST_ORDER = { userId: 'user-1', amount: 4_500, currency: 'USD' };
 

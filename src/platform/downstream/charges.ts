@@ -51,11 +51,13 @@ const Changes = Type.Object({
 
 /** The payment service has responded to a read with an error. */
 export class ReadFailed extends Error {
+  readonly status: number;
   readonly partialCapture: PartialCapture | undefined;
   readonly failureCode: unknown;
 
   constructor(path: string, response: ServiceResponse) {
     super(`${path} returned ${summaryOf(response)}`);
+    this.status = response.status;
     this.partialCapture = partialCaptureIn(response.body);
     this.failureCode = response.body?.['failureCode'];
   }

@@ -1,5 +1,6 @@
 /** The address and credentials of a downstream service. */
 import { unescape } from 'node:querystring';
+import { COMPOSE_INVENTORY_TOKEN } from '../tokens.js';
 import { ENCODE_PASSWORD, HTTP } from '../variables.js';
 import type { Variables } from '../variables.js';
 
@@ -49,7 +50,7 @@ export function toService(
   variables: Variables,
   names: ServiceNames,
   text: string,
-  token: string | undefined,
+  given: string | undefined,
 ): Service {
   const { origin, pathname, username, password, search, hash } = new URL(text);
   const hasLogin = username !== '' || password !== '';
@@ -57,6 +58,8 @@ export function toService(
   if (hash !== '' || /^[^@]*:\d*[/?][^/]*[^/]@/.test(text)) {
     variables.reject(`${names.url} has a # or an @ after its host.${ENCODE_PASSWORD}`);
   }
+  // Compose cannot leave out its default token for a shop's own service.
+  const token = hasLogin && given === COMPOSE_INVENTORY_TOKEN ? undefined : given;
   if (hasLogin && token !== undefined) {
     variables.reject(
       `${names.url} has credentials and ${names.token} is set. Remove one: a request has only one Authorization header.`,

@@ -2,16 +2,21 @@ import type { FastifyBaseLogger, RouteShorthandOptions } from 'fastify';
 import { within } from '../../util/within.js';
 import type { HttpApp } from '../http/app.js';
 import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
+import { isFromOutside } from '../http/local-host.js';
 import { metricsText, registry } from './registry.js';
 
 /** A scrape times out after 10 s, and must not fail because one source hangs. */
 const SOURCE_TIMEOUT_MS = 2_000;
 
+const LOCAL_ONLY =
+  'Without METRICS_TOKEN, the metrics are served only at local addresses, and not through a proxy. Set it, and send ' +
+  'it as a bearer token.';
+
 /** More metrics of this process, as text. */
 export type MetricsSource = () => Promise<string>;
 
 export interface MetricsRouteOptions {
-  /** The required bearer token, or undefined if the route is open. */
+  /** The required bearer token, or undefined to serve every request that is not from outside. */
   readonly token: string | undefined;
   readonly sources?: readonly MetricsSource[];
 }
@@ -26,9 +31,10 @@ export function addMetricsRoute(
   declaration: RouteShorthandOptions = {},
 ): void {
   let reading: Promise<string> | undefined;
-  const isAllowed = token === undefined ? () => true : createTokenCheck(token);
+  const hasToken = token === undefined ? undefined : createTokenCheck(token);
   app.get('/metrics', declaration, async (request, reply) => {
-    if (!isAllowed(request)) throw unauthorized();
+    if (hasToken === undefined && isFromOutside(request)) throw unauthorized(LOCAL_ONLY);
+    if (hasToken !== undefined && !hasToken(request)) throw unauthorized();
     // Concurrent requests share one text, because it is long and its readers may be slow.
     reading ??= readAll([metricsText, ...sources], request.log).finally(
       () => (reading = undefined),

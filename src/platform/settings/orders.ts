@@ -87,7 +87,7 @@ export const ORDERS = {
   orderDefaults: setting('ORDER_DEFAULTS', optionalFlag, {
     usedBy: ['api'],
     description:
-      'Switch: let an order leave out currency, items and paymentMethod. Unset: on, but off with Stripe.',
+      'Switch: let an order leave out currency, items and paymentMethod. Unset: on only with the demo payment provider.',
   }),
   webhookAllowPrivate: setting('WEBHOOK_ALLOW_PRIVATE', offByDefault, {
     usedBy: API_AND_WORKER,

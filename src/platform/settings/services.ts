@@ -61,7 +61,9 @@ export const DOWNSTREAM = {
   }),
   inventoryToken: setting('INVENTORY_TOKEN', optionalText, {
     usedBy: [...API_AND_WORKER, 'inventory'],
-    description: 'The same for inventory.',
+    description:
+      'The same for inventory. The bundled service does not start without it, unless HOST is loopback.',
+    compose: 'own default',
   }),
   inventoryCapabilities: setting(
     'INVENTORY_CAPABILITIES',
@@ -117,13 +119,20 @@ const paymentCapabilities = {
   read: (from: Variables, name: string) => readCapabilities(from, name, PAYMENT_CAPABILITIES),
 };
 
+/** It has no default, so that a copy of .env.example does not name the demo. */
+const provider = {
+  read: (from: Variables, name: string) =>
+    from.text(name) === undefined ? undefined : from.oneOf(name, 'demo', ['demo', 'stripe']),
+};
+
 const baseUrl = mapped(url(HTTP), (value) => value?.replace(/\/+$/, ''));
 
 /** These are the fields of `config.payments`. */
 export const PAYMENTS = {
-  provider: setting('PAYMENT_PROVIDER', oneOf('demo', ['demo', 'stripe']), {
+  provider: setting('PAYMENT_PROVIDER', provider, {
     usedBy: [...API_AND_WORKER, 'payment'],
-    description: 'What the bundled payment service charges through: demo or stripe.',
+    description:
+      'What the bundled payment service charges through: demo or stripe. Unset: demo. Required with STRIPE_SECRET_KEY.',
   }),
   secretKey: setting('STRIPE_SECRET_KEY', optionalText, {
     usedBy: ['api', 'payment'],

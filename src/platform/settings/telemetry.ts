@@ -21,7 +21,8 @@ export const LOGS_AND_METRICS = {
   }),
   metricsToken: setting('METRICS_TOKEN', optionalText, {
     usedBy: ALL_SERVERS,
-    description: 'The bearer token that /metrics requires. Unset: it is open.',
+    description:
+      'The bearer token that /metrics requires. Unset: it serves only direct requests to an IP address or a local name.',
   }),
 };
 

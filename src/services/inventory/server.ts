@@ -1,5 +1,6 @@
 /** Process: the inventory service. */
 import { required } from '../../platform/config.js';
+import { isLoopback } from '../../platform/http/local-host.js';
 import { runService } from '../run-service.js';
 import { buildInventoryApp } from './app.js';
 
@@ -7,5 +8,11 @@ await runService('inventory', buildInventoryApp, (config) => ({
   databaseUrl: required('INVENTORY_DATABASE_URL', config.inventoryDatabaseUrl),
   port: config.inventoryPort,
   portVariable: 'INVENTORY_PORT',
-  token: config.inventoryToken,
+  token: isLoopback(config.host)
+    ? config.inventoryToken
+    : required(
+        'INVENTORY_TOKEN',
+        config.inventoryToken,
+        `an inventory service that other hosts can reach (HOST=${config.host})`,
+      ),
 }));

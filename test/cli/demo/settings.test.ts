@@ -19,7 +19,7 @@ describe('the settings of npm run demo', () => {
       const env = demoSettings({ ...SHOP, ...payments, TEMPORAL_CLI_PATH: '/bin/temporal' });
 
       const { config } = stackSettings(env);
-      assert.deepEqual([config.payments.provider, config.faults], ['demo', true]);
+      assert.deepEqual([config.payments.provider, config.faults], [undefined, true]);
       assert.deepEqual(
         Object.keys({ ...SHOP, ...payments }).filter((name) => name in env),
         [],

@@ -40,12 +40,11 @@
   {{- $problems = append $problems "payment.provider applies only to the bundled service. Remove it, because payment.enabled is false." }}
 {{- else if eq (toString $payment.provider) "stripe" }}
   {{- $_ := set $needed "STRIPE_SECRET_KEY" "for Stripe" }}
-{{- else if $secrets.STRIPE_SECRET_KEY }}
-  {{- $problems = append $problems "secrets.STRIPE_SECRET_KEY is set, but payment.provider is not stripe, so no order would be charged with it." }}
+{{- else if and (not $payment.enabled) $secrets.STRIPE_SECRET_KEY }}
+  {{- $problems = append $problems "secrets.STRIPE_SECRET_KEY is set, but payment.enabled is false, so no order would be charged with it." }}
 {{- end }}
 
 {{- if .Values.ingress.enabled }}
-  {{- $_ := set $needed "METRICS_TOKEN" "with an ingress, which exposes /metrics" }}
   {{- if not .Values.ingress.host }}
     {{- $problems = append $problems "ingress.host is required if ingress.enabled is true." }}
   {{- end }}
