@@ -3,7 +3,7 @@ import { nextAction, statusesToRelease } from '../../src/saga/client/recovery/ne
 import type { Action } from '../../src/saga/client/recovery/next-action.js';
 import type { RunningRun } from '../../src/saga/client/temporal/runs.js';
 import { earlierRunOf, MAX_STUCK_BACKOFF_MS, WORKFLOW_NOTE } from '../../src/saga/common/index.js';
-import type { OpenSaga } from '../../src/saga/postgres/saga-store.js';
+import type { OpenSaga } from '../../src/saga/postgres/store.js';
 
 const NOW = new Date('2030-01-01T00:00:00Z');
 const LONG_AGO = new Date(NOW.getTime() - MAX_STUCK_BACKOFF_MS).toISOString();

@@ -4,7 +4,7 @@ import { TypedSearchAttributes } from '@temporalio/common';
 import { bindSaga } from '../../src/saga/client/index.js';
 import type { SagaOptions } from '../../src/saga/client/index.js';
 import { repairWorkflowId } from '../../src/saga/common/index.js';
-import type { OpenSaga } from '../../src/saga/postgres/saga-store.js';
+import type { OpenSaga } from '../../src/saga/postgres/store.js';
 import { orderSaga } from '../../src/workflows/order-saga.js';
 import { anInput, LIMITS, memoOf } from '../support/orders.js';
 

@@ -7,7 +7,7 @@ import {
   stepOf,
 } from '../common/index.js';
 import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
-import type { OpenSaga } from '../postgres/saga-store.js';
+import type { OpenSaga } from '../postgres/store.js';
 import type { SagaRow } from '../postgres/table.js';
 import type { SagaOptions } from './options.js';
 import type { Recovered } from './recovery/recovery.js';

@@ -24,7 +24,7 @@ import type {
 } from '../common/index.js';
 import type { Report } from '../postgres/derived-state.js';
 import type { StoredResponse } from '../postgres/records.js';
-import type { OpenSaga } from '../postgres/saga-store.js';
+import type { OpenSaga } from '../postgres/store.js';
 import { toStored } from './options.js';
 import type { SagaOptions } from './options.js';
 import { startOf } from './temporal/history.js';

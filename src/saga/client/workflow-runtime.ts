@@ -2,7 +2,7 @@ import { WorkflowFailedError } from '@temporalio/client';
 import { cancelledOutcome, CONFIRMED } from '../common/index.js';
 import type { RecordRef, SagaInstance } from '../common/index.js';
 import type { KeyedRequest } from '../postgres/records.js';
-import type { OpenSaga } from '../postgres/saga-store.js';
+import type { OpenSaga } from '../postgres/store.js';
 import { startOptionsOf, toStored } from './options.js';
 import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
 import type { Recovered } from './recovery/recovery.js';

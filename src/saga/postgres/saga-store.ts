@@ -4,8 +4,6 @@ import { createStore } from './store.js';
 import { defaultTable } from './table.js';
 import type { SagaTable, StoredSaga } from './table.js';
 
-export type { NotedSaga, OpenSaga } from './store.js';
-
 /** Only a type has this key. It keeps the store of one saga from being bound to a saga with another input. */
 declare const INPUT: unique symbol;
 

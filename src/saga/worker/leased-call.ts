@@ -20,7 +20,7 @@ import {
 } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
 import type { AttemptEnd } from '../postgres/calls.js';
-import type { OpenSaga } from '../postgres/saga-store.js';
+import type { OpenSaga } from '../postgres/store.js';
 import { CallInFlight, stepsForRun } from '../postgres/step-writer.js';
 import type { Changed } from '../postgres/step-writer.js';
 import { execution, runOf } from './execution.js';

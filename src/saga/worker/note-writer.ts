@@ -1,5 +1,6 @@
 import type { SagaRef, StepNotes, StepRecord } from '../common/index.js';
-import type { NotedSaga, SagaStore } from '../postgres/saga-store.js';
+import type { SagaStore } from '../postgres/saga-store.js';
+import type { NotedSaga } from '../postgres/store.js';
 
 /** A saga that ends within this time costs no write. */
 const DELAY_MS = 100;

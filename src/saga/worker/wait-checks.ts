@@ -4,7 +4,7 @@ import { within } from '../../util/within.js';
 import type { SagaRuntime } from '../client/bound-saga.js';
 import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
 import { findStep, isWaiting } from '../common/index.js';
-import type { OpenSaga } from '../postgres/saga-store.js';
+import type { OpenSaga } from '../postgres/store.js';
 
 export const WAIT_ROUND_SECONDS = 2;
 

@@ -1,7 +1,7 @@
 /** In a burst, thousands of sagas stand still only because they wait for a worker. Checking each would slow all of them. */
 import { randomInt } from 'node:crypto';
 import { WORKFLOW_NOTE } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import type { StartOptions } from '../options.js';
 import { isQueued, listedAsClosed } from '../temporal/queued.js';
 

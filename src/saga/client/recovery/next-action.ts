@@ -14,7 +14,7 @@ import {
   WORKFLOW_NOTE,
 } from '../../common/index.js';
 import type { RecordRef, SagaDefinition, SagaOutcome, SagaStatus } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import { isIdle, isIdleOrBackingOff } from '../temporal/runs.js';
 import type { CompletedRun, LookUp, RunningRun } from '../temporal/runs.js';
 import { MAX_PATIENT_TASK_ATTEMPTS, MAX_TASK_ATTEMPTS } from './stuck-workflow.js';

@@ -2,7 +2,7 @@ import pLimit from 'p-limit';
 import { waitDeadlineMs } from '../../common/index.js';
 import type { SagaRef } from '../../common/index.js';
 import { Overloaded } from '../../postgres/errors.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import { isSaga, withAfterCommit } from '../bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.js';
 import { isEngineUnavailable } from '../temporal/errors.js';

@@ -8,7 +8,7 @@ import {
   repairWorkflowId,
 } from '../../common/index.js';
 import type { SagaDefinition } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import type { SagaOptions } from '../options.js';
 import type { Outcomes } from '../outcomes.js';
 import type { OutdatedCheck } from '../temporal/outdated-check.js';

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
 import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import type { SagaOptions } from '../options.js';
 import type { OutdatedCheck } from '../temporal/outdated-check.js';
 import { lookUp } from '../temporal/runs.js';

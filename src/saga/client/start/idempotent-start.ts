@@ -11,7 +11,7 @@ import type {
   StoredResponse,
 } from '../../postgres/records.js';
 import { OTHER_SAGA } from '../../postgres/records.js';
-import type { OpenSaga } from '../../postgres/saga-store.js';
+import type { OpenSaga } from '../../postgres/store.js';
 import type { Columns } from '../../postgres/table.js';
 import type { RequestKind, StartHooks, StartOptions } from '../options.js';
 import type { Recovered } from '../recovery/recovery.js';
