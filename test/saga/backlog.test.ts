@@ -190,7 +190,8 @@ describe('a backlog of sagas', () => {
 
       for (const [lost, expected] of [
         [1, 'confirmed'],
-        [2, 'cancelled'],
+        // The library's last chance has time for a retry.
+        [isLevel5 ? 2 : 3, 'cancelled'],
       ] as const) {
         it(`leaves a saga ${expected} if it cuts ${lost} of a step’s attempts short`, async () => {
           const { submit, work, loseAttempt } = openQueue(short());

@@ -6,13 +6,24 @@ import { DefaultLogger } from '@temporalio/worker';
 import { PRIORITIES } from '../../src/saga/common/index.js';
 import { lowerPriorityOfRetries } from '../../src/saga/worker/lower-priority.js';
 
+const PERMISSION_DENIED = 7;
+const UNIMPLEMENTED = 12;
+
 describe('a server that cannot lower the priority of a call', () => {
   it('causes one warning, and the call keeps its own error', async () => {
-    const unimplemented = Object.assign(new Error('gone'), { code: 12, details: '', metadata: {} });
+    assert.equal(await warningsAfter(PERMISSION_DENIED), 1);
+  });
+
+  it('causes none if it is the time-skipping server', async () => {
+    assert.equal(await warningsAfter(UNIMPLEMENTED), 0);
+  });
+
+  async function warningsAfter(code: number): Promise<number> {
+    const refusal = Object.assign(new Error('no'), { code, details: '', metadata: {} });
     const client = {
       options: { namespace: 'default' },
       connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },
-      workflowService: { updateActivityOptions: () => Promise.reject(unimplemented) },
+      workflowService: { updateActivityOptions: () => Promise.reject(refusal) },
     } as unknown as Client;
     const warnings: string[] = [];
     const logger = new DefaultLogger('WARN', ({ message }) => warnings.push(message));
@@ -30,6 +41,6 @@ describe('a server that cannot lower the priority of a call', () => {
       await assert.rejects(activity.run(fail, { sagaStep: {} }), /down/);
     }
 
-    assert.equal(warnings.filter((message) => message.includes('priority')).length, 1);
-  });
+    return warnings.filter((message) => message.includes('priority')).length;
+  }
 });

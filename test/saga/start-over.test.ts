@@ -138,19 +138,34 @@ describe('a step whose activity ends without a result', () => {
     ]);
   });
 
-  describe('of an older order or a library user, with priorities:', () => {
-    itFollows(
-      () => ({ ...anOlderInput(), isPrioritized: true }),
-      [
-        [['queued', 'queued'], 'main, main'],
-        [['cut-off', 'queued', 'retry-queued'], 'ahead, ahead, fails'],
-        [['limited'], 'fails'],
-        [['failed'], 'fails'],
-      ],
-    );
+  describe('of an older order or a library user:', () => {
+    const aLibraryInput = () => ({ ...anOlderInput(), isPrioritized: true });
+
+    it('has time for a call that begins at the end of its last chance', async () => {
+      const { calls } = await run(aLibraryInput(), ['cut-off', 'queued']);
+
+      assert.deepEqual(
+        calls.map(({ options }) => [
+          options.scheduleToStartTimeout,
+          options.scheduleToCloseTimeout,
+        ]),
+        [
+          [undefined, 20_000],
+          [DEADLINE_MS, DEADLINE_MS + 10_000],
+          [DEADLINE_MS, DEADLINE_MS + 10_000],
+        ],
+      );
+    });
+
+    itFollows(aLibraryInput, [
+      [['queued', 'queued'], 'main, main'],
+      [['cut-off', 'queued', 'retry-queued'], 'ahead, ahead, fails'],
+      [['limited'], 'fails'],
+      [['failed'], 'fails'],
+    ]);
   });
 
-  describe('without priorities:', () => {
+  describe('of a workflow without flags:', () => {
     itFollows(anOlderInput, [
       [['queued'], 'fails'],
       [['cut-off'], 'fails'],

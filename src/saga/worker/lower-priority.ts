@@ -13,8 +13,11 @@ const PREFERRED_ATTEMPTS = 3;
 /** This share is by default 30 s for a step and 90 s for a compensation, which outlasts the restart of a service. */
 const PREFERRED_SHARE_OF_DEADLINE = 0.1;
 
-/** gRPC's INVALID_ARGUMENT, PERMISSION_DENIED and UNIMPLEMENTED: this server never takes the call. */
-const UNSUPPORTED: ReadonlySet<unknown> = new Set([3, 7, 12]);
+/**
+ * gRPC's INVALID_ARGUMENT and PERMISSION_DENIED: this server never takes the call. The time-skipping server's
+ * UNIMPLEMENTED is worth no warning, because no backlog is served there.
+ */
+const UNSUPPORTED: ReadonlySet<unknown> = new Set([3, 7]);
 
 /**
  * Makes a saga's call take turns with new sagas once it keeps failing. Otherwise the retries for one service that is

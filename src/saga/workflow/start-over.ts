@@ -63,7 +63,8 @@ export function scheduleStep(
   { schedule, pause, now }: Scheduler = TEMPORAL,
 ): Promise<StepResult> {
   if (!outlastsBacklogs(start)) return schedule(first);
-  if (!outlastsRateLimits(start)) return scheduleThroughTimeouts(schedule, start, first);
+  if (!outlastsRateLimits(start))
+    return scheduleThroughTimeouts(schedule, start, first, deadlineMs);
   const firstMs = now();
   /** For how long the service has returned only 429: what a worker has last reported, and the time since. */
   let stalledMs = 0;
@@ -167,21 +168,32 @@ export function scheduleStep(
 function scheduleThroughTimeouts(
   schedule: Scheduler['schedule'],
   start: SagaStart,
-  call: StepCall,
-  isLastChance = false,
+  first: StepCall,
+  deadlineMs: number,
 ): Promise<StepResult> {
-  return schedule(call, (failed, error) => {
-    const kind = timeoutKindOf(error);
-    if (kind === 'queued')
-      return scheduleThroughTimeouts(schedule, start, asRepeat(failed), isLastChance);
-    if (kind === 'failed' || isLastChance) throw error;
-    return scheduleThroughTimeouts(
-      schedule,
-      start,
-      withBegunPriority(start, asRepeat(failed)),
-      true,
-    );
-  });
+  let hasHadLastChance = false;
+  const run = (call: StepCall): Promise<StepResult> =>
+    schedule(call, (failed, error) => {
+      const kind = timeoutKindOf(error);
+      if (kind === 'queued') return run(asRepeat(failed));
+      if (kind === 'failed' || hasHadLastChance) throw error;
+      hasHadLastChance = true;
+      return run(withBegunPriority(start, withTimeForOneCall(asRepeat(failed), deadlineMs)));
+    });
+  return run(first);
+}
+
+/**
+ * Lets an attempt that begins within the deadline end after it. Without priorities, the task at the head of a long queue
+ * is always about to time out, so a backlog would cut off the last chance too.
+ */
+function withTimeForOneCall(call: StepCall, deadlineMs: number): StepCall {
+  const options = {
+    ...call.options,
+    scheduleToStartTimeout: deadlineMs,
+    scheduleToCloseTimeout: deadlineMs + call.options.startToCloseTimeout,
+  };
+  return { ...call, options };
 }
 
 const isRetryable = (error: unknown): boolean =>
