@@ -71,6 +71,9 @@ describe('an env file', () => {
     'METRICS_TOKEN="secret",',
     'METRICS_TOKEN="secret" // a comment',
     'OTHER="1\nMETRICS_TOKEN=secret"',
+    'API_KEYS=a:secret,\n  b:secret',
+    'ORDER_CHECKS=age=https://host/secret,\n  fraud=https://host/fraud',
+    'ORDER_STEPS=a=https://host/secret,\\\nb=https://host/b',
   ]) {
     it(`names the line of ${JSON.stringify(line)}, and not its value`, () => {
       const content = Buffer.from(`A="1\n2"\n\n${line}\nB=2\n`, 'latin1');
@@ -80,7 +83,6 @@ describe('an env file', () => {
   }
 
   for (const content of [
-    'API_KEYS=a:secret,\n  b:secret',
     'STRIPE_SECRET_KEY=sk_test_1\nsecret9X',
     'PORT=\n3000',
     'METRICS_TOKEN=\n"secret"',

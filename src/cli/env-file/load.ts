@@ -46,9 +46,6 @@ export function loadEnvFile(file: string, origins: Map<string, string>): readonl
       if (holdsSecret(name)) throw new Error(`line ${line}: ${flaw}.`);
       warn(flaw);
     }
-    // The rest of a wrapped list, such as `b=http://b`, would pass for an assignment.
-    if (holdsSecret(name) && assignment.quote === undefined && /[,\\]$/.test(value))
-      warn(`${name} seems to continue, but a value without quotes ends with its line`);
   }
   return warnings.reverse();
 }

@@ -1,7 +1,7 @@
 /** `dotenv` reads the values. It silently drops or cuts what it does not understand, so the raw text is checked first. */
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { parse } from 'dotenv';
-import { isOurs } from './names.js';
+import { holdsSecret, isOurs } from './names.js';
 
 export interface Assignment {
   readonly name: string;
@@ -72,6 +72,9 @@ function flawOf({ text, name, quoted = '', quote, bare, other }: Statement): str
     return `the value of ${name} must end with its quote. Enclose it in a kind of quote that it lacks`;
   if (bare.includes('#'))
     return `the # in ${name} is ambiguous. Quote the value, or put a space before a comment`;
+  // The rest of a wrapped list, such as `b=http://b`, would pass for an assignment.
+  if (holdsSecret(name) && /[,\\]$/.test(bare))
+    return `${name} seems to continue on the next line. Write it on one line, or quote it`;
   if ((quoted + bare).includes('\ufffd')) return `${name} is not UTF-8. Save the file as UTF-8`;
   return undefined;
 }
