@@ -723,6 +723,7 @@ describe('order-saga stock, with counts and files,', () => {
     'semicolons and Windows line ends': '\ufeffsep=;\r\nSKU;Available\r\nCAFÉ;1.200,00\r\n007;0,0',
     'tabs in UTF-16': Buffer.from(`\ufeff${CLEAN.replaceAll(',', '\t')}`, 'utf16le'),
     'empty cells between tabs': 'name\tsku\tnote\tavailable\n\t"CAFÉ"\t\t1200\n\t007\t\t0',
+    'exponents that hide no digit': 'sku,available\nCAFÉ,1.200E+03\n007,0.0E+00',
     'a long title': 'Count\n'.repeat(200) + CLEAN,
     'a title and empty rows':
       'Count, "May"; sku\n,,\n\nsku,available,\n\nCAFÉ,1 200,\n,,\n007,0,\n',
@@ -769,6 +770,16 @@ describe('order-saga stock, with counts and files,', () => {
     assert.deepEqual([err, await available()], ['', { A: 1 }]);
   });
 
+  it('reads characters of several bytes throughout a long file', async () => {
+    const skus = Array.from({ length: 300 }, (_, index) => `${index}${'😀'.repeat(200)}`);
+    const file = `\ufeffsku,available\n${skus.map((sku) => `${sku},1\n`).join('')}`;
+
+    for (const encoding of ['utf8', 'utf16le'] as const)
+      assert.equal((await load(Buffer.from(file, encoding))).err, '');
+
+    assert.deepEqual(Object.keys(await available()).sort(), skus.sort());
+  });
+
   it('prefers a byte order mark to --encoding, and rejects an unknown encoding', async () => {
     assert.match(await rejected(CLEAN, '--encoding', 'ansi'), /--encoding ansi is unknown/);
     await load(`\ufeff${CLEAN}`, '--encoding', 'windows-1250');
@@ -783,6 +794,7 @@ describe('order-saga stock, with counts and files,', () => {
     ['B,1,050', /line 4 .*more cells than the header/],
     ['B,1.5\nC,-1\nD,\nE', /line 4 .*whole number.*\nline 5 .*\nline 6 .*\nline 7 /],
     ['B,1.23E+05', /line 4 .*whole number/],
+    ['B,4.55E+01', /line 4 .*whole number/],
     ['B,1000000001', /line 4 .*from 0 to 1000000000/],
     [',1', /line 4: sku must have 1 to 255/],
     ['B,1\nB,1', /line 5 .*also on line 4/],

@@ -10,6 +10,7 @@ import type { Finding } from './findings.js';
 import { checkShape, unevenRows } from './row-shape.js';
 import { columnName, readRows } from './spreadsheet.js';
 import type { Header, Row } from './spreadsheet.js';
+import type { Text } from './text-file.js';
 import { isNegative, noteSeparators, unitsIn } from './units.js';
 import type { Separators } from './units.js';
 
@@ -45,7 +46,7 @@ const NO_COUNT = /^(?:|parent|not stocked)$/i;
 
 /** @throws Error that names the bad rows. */
 export async function readCounts(
-  text: string,
+  text: Text,
   header: Header,
   options: TableOptions,
 ): Promise<Counts> {
@@ -59,7 +60,7 @@ export async function readCounts(
   const doubts = createDoubtFinder(header, skuAt, countAt);
   const separators: Separators = { decimals: new Map(), groups: new Map(), readings: new Map() };
   /** Counts stay text at first, because a later cell of their column may decide how to read them. */
-  const unread: (Omit<CountRow, 'available'> & { count: string })[] = [];
+  const unread: (Omit<CountRow, 'available'> & { count: string; available: number })[] = [];
   const longRows: { line: number; sku: string; width: number }[] = [];
   const flaws: Finding[] = [];
   const negatives: Finding[] = [];
@@ -92,7 +93,13 @@ export async function readCounts(
     else if (lacksCount) skipped.withoutCount += 1;
     else {
       const reserved = reservedIn(unwrapped(cells[reservedAt] ?? ''));
-      unread.push({ line, count, reserved, ...skuIn(cells[skuAt] ?? '', namesColumn) });
+      unread.push({
+        line,
+        count,
+        available: 0,
+        reserved,
+        ...skuIn(cells[skuAt] ?? '', namesColumn),
+      });
     }
   }
 
@@ -115,12 +122,11 @@ export async function readCounts(
         `It has more than ${STOCK_LIMITS.importRows} rows. Split it, and keep the rows of a SKU together.`,
       );
   });
-  for (const one of unread) {
-    const { line, sku, reserved, isArtefact, wasMarked } = one;
-    check(line, sku, () => {
-      const row = { line, sku, reserved, isArtefact, wasMarked, available: availableIn(one) };
-      const first = rows.get(sku);
-      rows.set(sku, first ? sumOf(first, row, options) : row);
+  for (const row of unread) {
+    check(row.line, row.sku, () => {
+      row.available = availableIn(row);
+      const first = rows.get(row.sku);
+      rows.set(row.sku, first ? sumOf(first, row, options) : row);
     });
   }
 

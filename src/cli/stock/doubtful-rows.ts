@@ -5,7 +5,7 @@ import type { Finding } from './findings.js';
 import type { Header, Row } from './spreadsheet.js';
 
 /** A count as exports write it. A number with two decimals is more likely a price. */
-const COUNT = /^(?:=")?-?\d+(?:[.,]000)?"?$/;
+const COUNT = /^-?\d+(?:[.,]000)?$/;
 
 /** In these columns, a number of three digits is no surprise. */
 const OF_NUMBERS = /price|cost|weight|grams|reserved|committed|incoming|on.?hand|quantity|qty/i;
@@ -53,10 +53,12 @@ export function createDoubtFinder(
     if (sku === '') return;
     seen.rows += 1;
     const extra = Math.max(cells.length - names.length, 0);
-    const isSpaced = COUNT.test(next) && isSpacedLikeName(row);
+    const isSpaced = COUNT.test(unwrapped(next)) && isSpacedLikeName(row);
     const mayBeSplit = delimiter === ',' && (countAt + 1 !== skuAt || next === '000');
     const isSplit = mayBeSplit && /^\+?[1-9]\d{0,2},\d{3}(?:\.0+)?$/.test(`${count},${next}`);
-    const later = cells.slice(countAt + 1, countAt + 1 + extra).find((cell) => COUNT.test(cell));
+    const later = cells
+      .slice(countAt + 1, countAt + 1 + extra)
+      .find((cell) => COUNT.test(unwrapped(cell)));
     if (isSpaced || (seen.rows === 1 && later !== undefined && countAt > 0)) {
       const text = `available is read as ${unwrapped(count) || 'empty'}, but a separator in another cell may have moved it. If you meant ${unwrapped(later ?? next)}, quote that cell`;
       (isSpaced ? doubts : moves).push({ line, sku, text });

@@ -46,8 +46,9 @@ export function doubtfulSkus(rows: readonly CountRow[], known: Known): readonly 
 
 /** Warns if the inventory has a SKU both with and without marks such as an apostrophe, and the file sets only one. */
 export function unsetTwins(rows: readonly CountRow[], known: Known): readonly Finding[] {
-  const inFile = new Set(rows.map(({ sku }) => sku));
-  return rows.flatMap(({ line, sku, wasMarked }) => {
+  const marked = rows.filter(({ sku, wasMarked }) => wasMarked || unmarked(sku) !== sku);
+  const inFile = new Set(marked.length > 0 ? rows.map(({ sku }) => sku) : []);
+  return marked.flatMap(({ line, sku, wasMarked }) => {
     const twin = known.get(wasMarked ? `'${sku}` : unmarked(sku));
     // A SKU cannot be deleted, so the warning ends when the other one has no stock.
     if (!known.has(sku) || !twin?.available || inFile.has(twin.sku)) return [];

@@ -3,6 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { CsvError, Parser } from 'csv-parse';
 import { parse } from 'csv-parse/sync';
 import { unwrapped } from './cells.js';
+import type { Text } from './text-file.js';
 
 export interface Row {
   /** The line on which it begins, from 1. */
@@ -21,7 +22,6 @@ export interface Header extends Row {
 const SEPARATORS = [',', ';', '\t', '|'];
 const LINE_BREAK = /\r\n?|\n/g;
 const MAX_TITLE_ROWS = 1_000;
-const MAX_TOP_LENGTH = 65_536;
 
 /** Without a limit, an unclosed quote would make one cell of the rest of the file. */
 const MAX_ROW_LENGTH = 5_000_000;
@@ -37,11 +37,8 @@ const FORMAT = {
 export const columnName = (cell: string): string =>
   unwrapped(cell.trim()).normalize('NFKC').trim().toLowerCase();
 
-export const topOf = (text: string): string => text.slice(0, MAX_TOP_LENGTH);
-
 /** @returns the first row with all these columns. */
-export function findHeader(text: string, columns: readonly string[]): Header | undefined {
-  const top = topOf(text);
+export function findHeader(top: string, columns: readonly string[]): Header | undefined {
   const starts = [0, ...Array.from(top.matchAll(LINE_BREAK), (end) => end.index + end[0].length)];
   // A title need not be valid CSV, so each line is tried as the start of the table.
   for (const [index, offset] of starts.slice(0, MAX_TITLE_ROWS).entries()) {
@@ -66,7 +63,7 @@ function firstRow(text: string, delimiter: string): readonly string[] {
 
 /** Passes on each row below the header that is not empty, and keeps none. */
 export async function readRows(
-  text: string,
+  text: Text,
   header: Header,
   onRow: (row: Row) => void,
 ): Promise<void> {
@@ -92,12 +89,15 @@ export async function readRows(
       if (line > header.line && cells.some((cell) => cell.trim())) onRow({ line, cells, raw });
       linesOfRows += 1 + (cells.join().match(LINE_BREAK)?.length ?? 0);
       rowLength = 0;
+      // The parser builds a costly Error for each row of another length than its first. This makes every row the first.
+      Object.assign(parser.info, { records: 0 });
       return null;
     },
   });
 
   function* chunks(): Generator<string> {
-    for (const [chunk] of text.slice(header.offset).matchAll(/.{1,16384}/gsu)) {
+    yield text.top.slice(header.offset);
+    for (const chunk of text.rest) {
       if (rowLength > MAX_ROW_LENGTH)
         throw unclosed(`, or the row has over ${MAX_ROW_LENGTH} characters`);
       rowLength += chunk.length;

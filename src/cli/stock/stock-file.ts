@@ -5,7 +5,7 @@ import { NEEDS_QUOTES } from '../formulas.js';
 import { cellOf } from './cells.js';
 import { COLUMNS, COLUMNS_ADVICE, readCounts } from './counts.js';
 import type { Counts, TableOptions } from './counts.js';
-import { columnName, findHeader, topOf } from './spreadsheet.js';
+import { columnName, findHeader } from './spreadsheet.js';
 import { ENCODING_ADVICE, readText } from './text-file.js';
 
 export interface FileOptions extends TableOptions {
@@ -42,9 +42,9 @@ export async function readStockFile(file: string, options: FileOptions): Promise
   if (new Set(columns.map(columnName).filter(Boolean)).size < columns.length)
     throw new Error('--sku-column and --available-column must name two different columns.');
   const text = await readText(file, options.encoding);
-  const header = findHeader(text, columns);
+  const header = findHeader(text.top, columns);
   if (header !== undefined) return readCounts(text, header, options);
-  const lines = topOf(text).split(/\r\n?|\n/);
+  const lines = text.top.split(/\r\n?|\n/);
   const badAt = lines.findIndex((line) => line.includes('\ufffd') || line.includes('\0'));
   const badBytes = `line ${badAt + 1} has invalid bytes. ${ENCODING_ADVICE}.\n`;
   throw new Error(

@@ -50,9 +50,11 @@ export function unitsIn(cell: string, separators: Separators): number {
   const text = textOf(cell);
   const { whole, fraction = '' } = partsOf(unambiguous(text, separators)) ?? {};
   const digits = /^0*$/.test(fraction) ? whole?.replaceAll(/\D/g, '') : undefined;
-  // R writes 1e+05. A spreadsheet's 1.23E+05 may be rounded, and is rejected.
-  const units = Number(/^\de\+\d+$/i.test(text) ? text : digits);
-  if (units <= STOCK_LIMITS.units) return units;
+  // R writes 1e+05, and 4.5E+01 shows all its digits. A spreadsheet's 1.23E+05 may be rounded, and is rejected.
+  const [, shownDigits, exponent] = /^\d(?:\.(\d+))?e\+(\d+)$/i.exec(text) ?? [];
+  const isExact = Number(exponent) <= (shownDigits?.length ?? Infinity);
+  const units = Number(isExact ? text : digits);
+  if (Number.isInteger(units) && units <= STOCK_LIMITS.units) return units;
   throw new Error(
     `available must be a whole number from 0 to ${STOCK_LIMITS.units}, not ${shown(cell)}`,
   );
