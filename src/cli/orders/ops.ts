@@ -72,13 +72,17 @@ async function retryAll(
   options: RetryOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
+  const { user } = options;
   const api = await apiFor(context, 'operator');
   await requireOperator(api);
   const retried: string[] = [];
   const failed: { readonly orderId: string; readonly error: unknown }[] = [];
   let exitCode: ExitCode = EXIT.done;
   try {
-    const filter = { status: 'needs_attention', userId: options.user } as const;
+    const filter = {
+      status: 'needs_attention',
+      ...(user !== undefined && { userId: user }),
+    } as const;
     for await (const { orderId, steps } of listedOrders(api, filter)) {
       const stuck = steps.find(({ name }) => name === step);
       if (stuck?.compensationState !== 'stuck') continue;

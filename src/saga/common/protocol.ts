@@ -85,10 +85,7 @@ export interface SagaStart<Input = unknown> extends SagaInstance<Input> {
   readonly hasFixedDeadlines?: boolean;
 }
 
-/**
- * The flags of each new workflow of a saga, whoever starts it.
- * @internal
- */
+/** The flags of each new workflow of a saga, whoever starts it. */
 export const flagsOf = ({
   independentCompensations,
 }: Pick<SagaDefinition, 'independentCompensations'>): Partial<SagaStart<never>> => ({
