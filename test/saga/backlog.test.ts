@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { mock } from 'node:test';
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
@@ -42,9 +43,12 @@ describe('a backlog of sagas', () => {
       unbook: ({ what }: { what: string }) => void record(`cancel ${what}`),
     };
 
-    async function submit(tenant = 'me') {
+    async function submit(tenant = 'me', pauseMs?: number) {
       const request = { tenant, key: randomUUID(), route: '/', body: {}, waitSeconds: 0 };
-      const { id = '' } = await trips.submit(request, (id) => ({ id }));
+      const { id = '' } = await trips.submit(request, (id) => ({
+        id,
+        ...(pauseMs && { pauseMs }),
+      }));
       const view = async () => (await trips.read(tenant, id))!;
       const handle = rig.client.workflow.getHandle((await view()).workflowId);
       const timeouts = async () =>
@@ -277,15 +281,42 @@ describe('a backlog of sagas', () => {
       const closed = `TaskQueue = '${trips.options.taskQueue}' and ExecutionStatus = 'Terminated'`;
       await until(async () => (await rig.client.workflow.count(closed)).count === 1);
       const checked: string[] = [];
-      const recover: typeof trips.recover = (row, isRound) => {
+      const recover: typeof trips.recover = (row, ...rest) => {
         checked.push(row.id);
-        return trips.recover(row, isRound);
+        return trips.recover(row, ...rest);
       };
 
       const counts = await reconcileOnce([{ ...trips, recover }], QUIET);
 
       assert.deepEqual(counts, { running: 29, repairing: 1 });
       assert.deepEqual(checked, [terminated!.id]);
+    });
+
+    it('looks each run up once if there is no backlog', async () => {
+      const { submit, trips, work } = openQueue();
+      const handles = (
+        await Promise.all(Array.from({ length: 20 }, () => submit('me', 600_000)))
+      ).map(({ handle }) => handle);
+      const isPaused = async (handle: (typeof handles)[number]) =>
+        (await handle.fetchHistory()).events!.some((event) => event.timerStartedEventAttributes);
+      await work(() => Promise.all(handles.map((handle) => until(() => isPaused(handle)))));
+      const rows = (await trips.options.store.takeUntouched(0, 100)).filter((row) =>
+        handles.some(({ workflowId }) => workflowId === row.workflowId),
+      );
+      assert.equal(rows.length, 20);
+      const described = async (isSampled: boolean) => {
+        const spy = mock.method(rig.client.workflowService, 'describeWorkflowExecution');
+        const store = {
+          ...trips.options.store,
+          takeUntouched: () => Promise.resolve(isSampled ? rows : []),
+        };
+        await reconcileOnce([{ ...trips, options: { ...trips.options, store } }], QUIET);
+        if (!isSampled) for (const row of rows) await trips.recover(row, true);
+        spy.mock.restore();
+        return spy.mock.callCount();
+      };
+
+      assert.equal(await described(true), await described(false));
     });
 
     it('goes on with other kinds of saga if one kind fails', async () => {

@@ -131,6 +131,7 @@ describe('defineSaga', () => {
       /`retry`. A call is retried until its deadline. Set `limits`/,
     ],
     [{ wait: { pollSecond: 1 } }, /`wait` in the step "flight".*Did you mean `pollSeconds`/],
+    [{ wait: { forever: 1 } }, /The options are: deadlineSeconds, pollSeconds\.$/],
   ] as const) {
     it(`warns of an unknown option, and still runs: ${Object.keys(step).join()}`, async () => {
       const warned = once(process, 'warning');

@@ -160,6 +160,18 @@ describe('the test kit, with a third party,', function () {
         if (point.at === 'compensation') await kit.check(point);
     });
 
+    it('lets an outage last for as long as the other compensations take', async () => {
+      const saga = independentTourSaga;
+      // The outage outlasts this limit, because each other compensation waits for a head start.
+      kit = await createTestKit({
+        saga,
+        ...(await services()),
+        limits: { attentionAfterSeconds: 0.5 },
+      });
+
+      await kit.check(outagesOf(saga).find(({ step }) => step === 'car')!);
+    });
+
     it('finds a flight that cannot be cancelled before its tickets', async () => {
       const { activities, effects, ...rest } = await services();
       const cancel: TourActivities['cancel'] = async (call, attempt) => {

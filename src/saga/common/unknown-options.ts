@@ -77,8 +77,20 @@ export function warnOfUnknownFields(saga: {
   }
 }
 
-export function warnOfUnknown(owner: string, given: unknown, known: readonly string[]): void {
-  for (const name of Object.keys(Object(given) as object).filter((one) => !known.includes(one))) {
+/** Only the app sets these, so no advice names them. */
+const INTERNAL = [
+  'keepsKeys',
+  'isLevel5',
+  'waitSecondsByStep',
+  'sagaOfOutdatedInput',
+  'ignoresSweep',
+];
+
+export function warnOfUnknown(owner: string, given: unknown, accepted: readonly string[]): void {
+  const known = accepted.filter((one) => !INTERNAL.includes(one));
+  for (const name of Object.keys(Object(given) as object).filter(
+    (one) => !accepted.includes(one),
+  )) {
     const meant = similarTo(name, known);
     const isLimit = known.includes('limits') && IS_LIMIT.test(name);
     const advice = isLimit

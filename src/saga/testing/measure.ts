@@ -14,7 +14,7 @@ import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common
 import type { FailurePoint } from './failure-points.js';
 import { judgeStep, judgeWorkflow } from './findings.js';
 import type { Finding } from './findings.js';
-import { runTrial } from './run-trial.js';
+import { runTrial, TIMEOUT_MS } from './run-trial.js';
 import type { TrialResult } from './run-trial.js';
 import { createTrial } from './trial.js';
 import type { Trial } from './trial.js';
@@ -22,6 +22,9 @@ import type { Started } from './worker.js';
 
 /** The deadlines are short, because a server without time skipping waits for them if an activity keeps failing. */
 const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };
+
+/** An outage lasts until all other compensations have run, however long they take. */
+const OUTAGE_LIMITS = { attentionAfterSeconds: (2 * TIMEOUT_MS) / 1_000 };
 
 interface Rig<Input> {
   readonly saga: SagaDefinition<Input>;
@@ -67,6 +70,7 @@ export async function measure<Input>(
 ): Promise<Measured> {
   const { saga, environment, stepExecution = 'regular' } = rig;
   const id = randomUUID();
+  const isOutage = point.fault === 'outage';
   const input = await (point.input ? (point.input(id) as Input) : rig.input(id));
   const causeEvent = async (step: string, item: string): Promise<boolean> => {
     await rig.events?.[step]?.(input, item);
@@ -106,9 +110,9 @@ export async function measure<Input>(
       input: own,
       plan: planFor(definition, own),
       record: { tenant: 'test', scope: 'test', keyDigest: sagaId, requestHash: sagaId },
-      limits: limitsWith({ ...LIMITS, ...rig.limits }),
+      limits: limitsWith({ ...LIMITS, ...rig.limits, ...(isOutage && OUTAGE_LIMITS) }),
       ...flagsOf(definition),
-      ...(point.fault === 'outage' && { headStartsMs: 0 }),
+      ...(isOutage && { headStartsMs: 0 }),
       hasFixedDeadlines: true,
       isFirstStart: true,
       isCancelled: false,

@@ -13,7 +13,7 @@ const POLL_MS = 250;
  * The timeout of a trial, in real time. It is above the kit's deadlines, which a server without time skipping has to
  * wait for.
  */
-const TIMEOUT_MS = 60_000;
+export const TIMEOUT_MS = 60_000;
 
 /** WORKFLOW_WORKER_UNHANDLED_FAILURE, BAD_SEARCH_ATTRIBUTES and NON_DETERMINISTIC_ERROR. Other causes pass on a retry. */
 const FATAL_TASK_CAUSES: ReadonlySet<unknown> = new Set([14, 23, 24]);

@@ -7,6 +7,7 @@ import { isSaga, withAfterCommit } from '../bind.js';
 import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.js';
 import { isEngineUnavailable } from '../temporal/errors.js';
 import { withoutBacklog } from './backlog.js';
+import type { Check } from './backlog.js';
 import { restoreLostRows } from './lost-rows.js';
 import type { LostSaga } from './lost-rows.js';
 import { statusesToRelease } from './next-action.js';
@@ -74,7 +75,7 @@ export async function reconcileOnce(
       onUnreadable,
       hasWaitChecks,
     );
-    const toCheck = isSaga(saga) ? await withoutBacklog(saga.options, rows) : rows;
+    const toCheck = isSaga(saga) ? await withoutBacklog(saga.options, rows) : checksOf(rows);
     const hasBacklog = toCheck.length < rows.length;
     if (hasBacklog) count('running', rows.length - toCheck.length);
     await recoverAll(saga, toCheck);
@@ -84,7 +85,7 @@ export async function reconcileOnce(
     const suspects = hasWaitChecks
       ? await store.suspectWaiting(untouchedSeconds, seconds, MAX_SAGAS, onUnreadable)
       : [];
-    await recoverAll(saga, suspects);
+    await recoverAll(saga, checksOf(suspects));
     const open = await restoreLostRows(
       saga,
       checkIn,
@@ -97,7 +98,10 @@ export async function reconcileOnce(
       },
       async (closed) => {
         const others = closed.filter((id) => !suspects.some((row) => row.id === id));
-        return !hasWaitChecks || recoverAll(saga, await store.waitingAmong(others, onUnreadable));
+        return (
+          !hasWaitChecks ||
+          recoverAll(saga, checksOf(await store.waitingAmong(others, onUnreadable)))
+        );
       },
     );
     // In a backlog, visibility still lists hundreds of workflows as open after their end.
@@ -110,9 +114,9 @@ export async function reconcileOnce(
   }
 
   /** @returns false if one has failed. */
-  async function recoverAll(saga: Bound, rows: readonly OpenSaga[]): Promise<boolean> {
-    const states = await pLimit(IN_FLIGHT).map(rows, async (row) => {
-      const state = await recoverOne(saga, row);
+  async function recoverAll(saga: Bound, checks: readonly Check[]): Promise<boolean> {
+    const states = await pLimit(IN_FLIGHT).map(checks, async (check) => {
+      const state = await recoverOne(saga, check);
       count(state);
       return state;
     });
@@ -123,11 +127,11 @@ export async function reconcileOnce(
    * A stuck call can succeed although Temporal has timed its attempt out. The row then has the result, but the workflow
    * still backs off or waits for an operator. `recover` signals it, once no other call of the saga needs an operator.
    */
-  async function recoverOne(saga: Bound, row: OpenSaga): Promise<string> {
+  async function recoverOne(saga: Bound, { row, run }: Check): Promise<string> {
     checkIn?.();
     const ids = { [saga.definition.idField]: row.id };
     try {
-      const state = await (isSaga(saga) ? saga.recover(row, true) : saga.recover(row));
+      const state = await (isSaga(saga) ? saga.recover(row, true, run) : saga.recover(row));
       if (state === 'orphaned') {
         log.error('an open saga has no idempotency record and no workflow: check its ledgers', ids);
       } else if (state !== 'running' && state !== 'ended')
@@ -175,6 +179,8 @@ export async function reconcileOnce(
     }
   }
 }
+
+const checksOf = (rows: readonly OpenSaga[]): Check[] => rows.map((row) => ({ row }));
 
 /** A row may still wait at another step, under an earlier definition. That one is always a suspect. */
 function declaredWaitSeconds({ definition, options }: SagaRuntime): Record<string, number> {

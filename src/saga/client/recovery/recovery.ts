@@ -13,6 +13,7 @@ import type { SagaOptions } from '../options.js';
 import type { Outcomes } from '../outcomes.js';
 import type { OutdatedCheck } from '../temporal/outdated-check.js';
 import { lookUp, replaceRun, startOrJoin, startWorkflow } from '../temporal/runs.js';
+import type { LookUp } from '../temporal/runs.js';
 import { cancel, terminate } from '../temporal/stop.js';
 import { workflowOptions } from '../temporal/workflow-options.js';
 import { nextAction } from './next-action.js';
@@ -51,10 +52,13 @@ export function createRecovery<Input>(
   const { client, store } = options;
   const field = persistentFieldOf(definition);
 
-  /** @param isRound whether the reconciler asks, which also syncs a running saga and its row. A request does not wait for that. */
-  return async (row: OpenSaga<Input>, isRound = false): Promise<Recovered> => {
+  /**
+   * @param isRound whether the reconciler asks, which also syncs a running saga and its row. A request does not wait for that.
+   * @param found the latest run of the saga's own workflow, if the caller has just looked it up.
+   */
+  return async (row: OpenSaga<Input>, isRound = false, found?: LookUp): Promise<Recovered> => {
     if (isFinal(row.status)) return restoreResponse(row);
-    const own = await lookUp(client, row.workflowId);
+    const own = found ?? (await lookUp(client, row.workflowId));
     const recovered = await act({ goal: 'resume', row, run: own });
     if (!isRound || recovered !== 'running') return recovered;
     const workflowId = own.kind === 'running' ? row.workflowId : repairWorkflowId(row.id);

@@ -52,6 +52,8 @@ export type Found = {
         readonly hasDeadline: boolean;
         readonly isBackingOff?: boolean;
       }[];
+      /** Whether it has a task that no worker has taken yet. */
+      readonly isQueued?: boolean;
       readonly hasLostActivity?: boolean;
       readonly isCancelRequested?: boolean;
       /** Why the write of the saga's outcome keeps failing. */
@@ -235,6 +237,9 @@ function workOf({ raw, typedSearchAttributes }: WorkflowExecutionDescription) {
   const attributes = typedSearchAttributes.getAll().map(({ key, value }) => [key.name, value]);
   return {
     taskAttempt: raw.pendingWorkflowTask?.attempt ?? 0,
+    isQueued:
+      (raw.pendingWorkflowTask?.attempt === 1 && !raw.pendingWorkflowTask.startedTime) ||
+      (raw.pendingActivities ?? []).some((one) => one.attempt === 1 && !one.lastStartedTime),
     isCancelRequested: raw.workflowExtendedInfo?.cancelRequested === true,
     activities: (raw.pendingActivities ?? []).map(
       ({ expirationTime, nextAttemptScheduleTime }) => ({
