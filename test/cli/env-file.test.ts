@@ -23,6 +23,7 @@ describe('an env file', () => {
     ['PGADMIN_PASSWORD=a#b\nOPEN="a\nMETRICS_TOKEN=tok\nB="b"', 'tok'],
     ['JSON="{\n  \\"a\\": 1\n}"\nMETRICS_TOKEN=tok', 'tok'],
     ['METRICS_TOKEN="tok\\"\nB="b"', 'tok\\'],
+    ['Logging:Level=debug\nProgramFiles(x86)=C\nhosts[0]=a\nMETRICS_TOKEN=tok', 'tok'],
     ['__proto__=a\nMETRICS_TOKEN=tok', 'tok'],
   ] as const) {
     it(`reads ${JSON.stringify(content.toString())}`, () => {
@@ -62,7 +63,8 @@ describe('an env file', () => {
     'METRICS_TOKEN',
     '[production]',
     'source ./secret.env',
-    'Logging:Level=secret',
+    'env:METRICS_TOKEN=secret',
+    'bob:secret==',
     'PORT=3000#secret',
     'METRICS_TOKEN=secret# a comment',
     'DATABASE_URL=postgres://shop:secret@db/orders#main',

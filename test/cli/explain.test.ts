@@ -265,13 +265,15 @@ describe('explain and doctor', () => {
     );
   });
 
-  it('fails on the demo ledger if Stripe is the provider', async () => {
+  it('warns of a Stripe key beside the demo ledger, and fails if Stripe is the provider', async () => {
     const { env } = await stackOf(stack.env['DATA_DIR'] ?? '');
 
+    const keyed = await command({ ...env, STRIPE_SECRET_KEY: 'sk_test_1' }, ['doctor']);
     const chosen = await command({ ...env, PAYMENT_PROVIDER: 'stripe' }, ['doctor']);
 
+    assert.match(keyed.out, /^warn +payment provider +demo: no money moves, although STRIPE_/m);
     assert.match(chosen.out, /^fail +payment provider .*\(demo: no money moves\)$/m);
-    assert.equal(chosen.exitCode, 5);
+    assert.deepEqual([keyed.exitCode, chosen.exitCode], [0, 5]);
   });
 
   it('does not report a worker as dead if the local clock is ahead', async () => {

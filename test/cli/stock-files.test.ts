@@ -76,6 +76,11 @@ describe('order-saga stock, with counts and files,', () => {
       3,
     ],
     ['a negative count', ['sku|available|name', 'A|5|"Best Dad mug', 'C|-7|Pipe 12"'], 3],
+    [
+      'rows whose names have a separator',
+      ['sku|available|name', 'A|5|"Best mug', 'B|0|Cup| red', 'C|0|Pipe| 12"'],
+      4,
+    ],
     ['a real cell', ['sku|name|available', 'A|"Mug| large', 'blue"|5'], undefined],
     ['a real first cell', ['name|sku|available', '"Mug| large', 'blue"|A|5'], undefined],
   ] as const) {
@@ -175,14 +180,39 @@ describe('order-saga stock, with counts and files,', () => {
     assert.deepEqual([ran.err, Object.values(await available())], ['', skus.map(() => 1)]);
   });
 
+  it('rejects a new SKU that a spreadsheet has made a date', async () => {
+    for (const sku of ['12-Oct', 'Mar-01'])
+      assert.match(
+        await rejected(`sku,available\n${sku},0`),
+        /a spreadsheet seems to have made this/,
+      );
+
+    await load('sku,available\nMAR-25,1\nMay,2');
+
+    assert.deepEqual(await available(), { 'MAR-25': 1, May: 2 });
+  });
+
+  it('leaves an oversold SKU as it is when its export comes back', async () => {
+    await put([{ sku: 'DESK', available: 28 }]);
+    await reserve(28, 'DESK');
+    await stock('set', 'DESK', '25', '--on-hand');
+    const { out: file } = await stock('list', '--csv');
+
+    const reports = [await load(file, '--dry-run'), await load(file)];
+
+    for (const { out } of reports) assert.match(out, /0 changed, 1 unchanged/);
+    assert.equal(jsonOf(await stock('get', 'DESK', '--json'))['onHand'], 25);
+  });
+
   it('adds up the rows of a SKU only with --sum-rows, which the error names', async () => {
     const file = 'sku,place,qty\nA,Brno,3\nB,Brno,1\nA,Graz,4\nA,Linz,not stocked\nB,Graz,-2';
     const flags = ['--available-column', 'qty'];
 
     assert.match(await rejected(file, ...flags, ACCEPT), /line 4 .*also on line 2.*--sum-rows/);
-    await load(file, ...flags, '--sum-rows');
+    const { err } = await load(`${file}\nC,Brno,-2\nC,Graz,5`, ...flags, '--sum-rows');
 
-    assert.deepEqual(await available(), { A: 7, B: 1 });
+    assert.deepEqual(await available(), { A: 7, B: 0, C: 3 });
+    assert.match(err, /^warning: line 3 \("B"\): available is "-1", and is imported as 0\.\s*$/);
     assert.match(
       await rejected('sku,available\nA,1000000000\nA,1', '--sum-rows'),
       /line 3 .*at most/,

@@ -101,9 +101,11 @@ export async function readProvider(payment: Service): Promise<Body | undefined> 
 const USE_STRIPE =
   'Start the payment service with PAYMENT_PROVIDER=stripe, or correct PAYMENT_URL.';
 
-function demoResult({ url }: Service, { provider }: PaymentConfig): Result {
+function demoResult({ url }: Service, { provider, stripe }: PaymentConfig): Result {
   const demo = 'demo: no money moves';
-  return provider === 'stripe' ? fail(`${notStripe(url)} (${demo})`, USE_STRIPE) : ok(demo);
+  if (provider === 'stripe') return fail(`${notStripe(url)} (${demo})`, USE_STRIPE);
+  if (stripe.secretKey === undefined) return ok(demo);
+  return warn(`${demo}, although STRIPE_SECRET_KEY is set`, USE_STRIPE);
 }
 
 const notStripe = (url: string): string =>

@@ -61,9 +61,16 @@ export function parseEnvFile(bytes: Uint8Array): readonly Assignment[] {
   return assignments;
 }
 
+/** Other programs allow names that `dotenv` skips, such as `Logging:Level` and `hosts[0]`. */
+function isForeignAssignment(text: string): boolean {
+  const [, name] = /^([A-Za-z_][\w.:()[\]-]*)=[^=]/.exec(text) ?? [];
+  return name !== undefined && !name.split(/\W/).some(isOurs);
+}
+
 function flawOf({ text, name, quoted = '', quote, bare, other }: Statement): string | undefined {
   if (text.includes('\0')) return 'save the file as UTF-8';
-  if (other) return 'it must be NAME=value, or a comment that begins with #';
+  if (other && !isForeignAssignment(other))
+    return 'it must be NAME=value, or a comment that begins with #';
   if (name === undefined) return undefined;
   const inner = Array.from(quoted.matchAll(ASSIGNED_NAME), ([, one = '']) => one).find(isOurs);
   if (inner) return `the value of ${name} includes the line of ${inner}. Close its quote`;

@@ -11,7 +11,7 @@ import { checkShape, unevenRows } from './row-shape.js';
 import { columnName, readRows } from './spreadsheet.js';
 import type { Header, Row } from './spreadsheet.js';
 import type { Text } from './text-file.js';
-import { isNegative, noteSeparators, unitsIn } from './units.js';
+import { isNegative, noteSeparators, unitsIn, withoutMinus } from './units.js';
 import type { Separators } from './units.js';
 
 export interface TableOptions {
@@ -106,6 +106,11 @@ export async function readCounts(
   function availableIn({ line, sku, count }: (typeof unread)[number]): number {
     // In the format of `stock list`, -2 may be a typo, or be meant as a change.
     if (!namesCount || !isNegative(count)) return unitsIn(count, separators);
+    // One warehouse's shortfall is owed from the others.
+    return options.sumRows ? -unitsIn(withoutMinus(count), separators) : zeroFor(line, sku, count);
+  }
+
+  function zeroFor(line: number, sku: string, count: string): number {
     negatives.push({ line, sku, text: `available is ${shown(count)}, and is imported as 0` });
     return 0;
   }
@@ -141,7 +146,11 @@ export async function readCounts(
   if (rows.size === 0 && skipped.withoutSku > 0)
     throw new Error(`The column ${skuColumn} is empty in every row. Check --sku-column.`);
   return {
-    rows: [...rows.values()],
+    rows: Array.from(rows.values(), (row) =>
+      row.available < 0
+        ? { ...row, available: zeroFor(row.line, row.sku, `${row.available}`) }
+        : row,
+    ),
     doubts: doubts.finish(),
     negatives,
     ambiguity: [...separators.readings.values()].join(' '),

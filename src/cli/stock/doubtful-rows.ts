@@ -27,9 +27,12 @@ export function createDoubtFinder(
     if (!cells.some((cell) => /[\r\n]/.test(cell) && cell.includes(delimiter))) return 0;
     const lines = raw.replaceAll(/^\s*[\r\n]|[\r\n]$/g, '').split(/\r\n?|\n/);
     const [first = [], ...later] = lines.map((text) => text.split(delimiter));
-    const isRow = (parts: readonly string[]): boolean =>
-      [names.length, first.length].includes(parts.length) &&
-      /^[\s"=]*-?\d/.test(parts[countAt] ?? '');
+    const isRow = (parts: readonly string[]): boolean => {
+      const count = parts[countAt] ?? '';
+      if ([names.length, first.length].includes(parts.length)) return /^[\s"=]*-?\d/.test(count);
+      // A row with a stray quote is not quoted, so its name may have separators too.
+      return parts.length > names.length && COUNT.test(count);
+    };
     return first.length > Math.max(skuAt, countAt) && later.some(isRow) ? later.length : 0;
   }
 

@@ -7,6 +7,11 @@ import { ENCODING_ADVICE } from './text-file.js';
 
 type Known = ReadonlyMap<string, Stock>;
 
+const MONTH = '(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)';
+
+/** What a spreadsheet makes of a SKU such as 10-12 or MAR1. */
+const DATE = new RegExp(`^(?:\\d\\d?-${MONTH}|${MONTH}-\\d\\d)$`);
+
 /** A SKU that the inventory has is never doubtful. */
 export function doubtfulSkus(rows: readonly CountRow[], known: Known): readonly Finding[] {
   const newRows = rows.filter(({ sku }) => !known.has(sku));
@@ -23,7 +28,7 @@ export function doubtfulSkus(rows: readonly CountRow[], known: Known): readonly 
   function doubtAbout(row: CountRow): string | undefined {
     const { sku, isArtefact } = row;
     const other = firstLike(row);
-    if (isArtefact)
+    if (isArtefact || DATE.test(sku))
       return 'a spreadsheet seems to have made this. Restore the SKU, or remove the row';
     if (other !== row) {
       const name = spelledBeside(other.sku, sku);

@@ -68,7 +68,9 @@ function preview(counts: readonly Count[], known: ReadonlyMap<string, Stock>): P
     reduced.skus += Math.sign(rise);
     reduced.units += rise;
     const change = { sku, from: now ? now.onHand - now.reserved : null, to: available - rise };
-    return change.from === change.to ? [] : [change];
+    // An export shows an oversold SKU as 0.
+    const staysOversold = available === 0 && reserved < Infinity && (change.from ?? 0) < change.to;
+    return change.from === change.to || staysOversold ? [] : [change];
   });
   const created = changes.filter(({ from }) => from === null).length;
   const unchanged = counts.length - changes.length;

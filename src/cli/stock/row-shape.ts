@@ -21,7 +21,7 @@ export function checkShape({ cells, raw }: Row, header: Header, mayBeShort: bool
     throw new Error(`the row has more cells than the header. ${TOO_MANY_CELLS}`);
   if (cells.length < width && !mayBeShort)
     throw new Error(
-      `the row has only ${cells.length} of the header’s ${width} cells. Add the missing cells, even if they are empty. If an export leaves out its last cells, pass --sku-column`,
+      `the row has only ${cells.length} of the header’s ${width} cells. Add the missing cells, even if they are empty. Only if an export leaves out the empty cells at the end of a row, pass --sku-column, which turns this check off`,
     );
 }
 

@@ -3,7 +3,7 @@ import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/en
 import { STOCK_LIMITS } from '../../domain/limits.js';
 
 export const ENCODING_ADVICE =
-  'Save the file as UTF-8, or name its encoding, as in --encoding windows-1252';
+  'Save the file as UTF-8, or pass the --encoding that it was saved in. On Windows, that depends on the language: windows-1250 for Czech or Polish, windows-1252 for French or German, and so on';
 
 const CHUNK_BYTES = 65_536;
 

@@ -30,11 +30,13 @@ const partsOf = (digits: string): Partial<Record<string, string>> | undefined =>
   (UNGROUPED.exec(digits) ?? GROUPED.exec(digits))?.groups;
 
 export const isNegative = (cell: string): boolean =>
-  MINUS.test(textOf(cell)) && partsOf(textOf(cell).replace(MINUS, '')) !== undefined;
+  MINUS.test(textOf(cell)) && partsOf(withoutMinus(cell)) !== undefined;
+
+export const withoutMinus = (cell: string): string => textOf(cell).replace(MINUS, '');
 
 /** Adds what a cell proves. 0.000 and 1234.000 can only have decimals, and 1.234.567 only groups. */
 export function noteSeparators(line: number, cell: string, { decimals, groups }: Separators): void {
-  const digits = textOf(cell).replace(MINUS, '');
+  const digits = withoutMinus(cell);
   // A padded number such as 002.000 can have either.
   if (AMBIGUOUS.test(digits) || /^0\d/.test(digits)) return;
   const { decimal, group } = partsOf(digits) ?? {};

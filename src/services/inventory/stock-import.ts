@@ -57,13 +57,17 @@ const INSERT = `
 
 /**
  * Every row conflicts by now. Unlike a join, this visits them in order, whatever the planner knows of the table. It
- * also locks the rows that it leaves unchanged.
+ * also locks the rows that it leaves unchanged. An export shows an oversold SKU as 0, so that count adds no units.
  */
 const UPDATE = `
   insert into stock (sku, on_hand, reserved)
   select * from unnest($1::text[], $2::integer[], $3::integer[]) as item (sku, available, reserved) order by sku
   on conflict (sku) do update set on_hand = excluded.on_hand + least(stock.reserved, excluded.reserved)
-  where stock.on_hand - least(stock.reserved, excluded.reserved) <> excluded.on_hand`;
+  where stock.on_hand - least(stock.reserved, excluded.reserved) <> excluded.on_hand
+    and not (
+      excluded.on_hand = 0 and excluded.reserved < ${STOCK_LIMITS.reserved}
+      and stock.on_hand < least(stock.reserved, excluded.reserved)
+    )`;
 
 /** The subquery reads by key, so that stale statistics cannot make a slow join while the rows are locked. */
 const RISES = `
