@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { pending } from '../../src/saga/model/index.js';
@@ -162,12 +163,11 @@ describe('the test kit, with a third party,', function () {
 
     it('lets an outage last for as long as the other compensations take', async () => {
       const saga = independentTourSaga;
-      // The outage outlasts this limit, because each other compensation waits for a head start.
-      kit = await createTestKit({
-        saga,
-        ...(await services()),
-        limits: { attentionAfterSeconds: 0.5 },
-      });
+      const { activities, ...rest } = await services();
+      const cancel: TourActivities['cancel'] = (...args) =>
+        sleep(700).then(() => activities.cancel(...args));
+      const limits = { attentionAfterSeconds: 1 };
+      kit = await createTestKit({ saga, ...rest, limits, activities: { ...activities, cancel } });
 
       await kit.check(outagesOf(saga).find(({ step }) => step === 'car')!);
     });
