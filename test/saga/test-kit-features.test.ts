@@ -38,6 +38,7 @@ describe('the test kit, with a third party,', function () {
     ]);
     await migrate(database.pool);
   });
+  beforeEach(() => (kit = undefined));
   afterEach(() => kit?.close());
   after(() => Promise.all([environment.teardown(), database.drop()]));
 
