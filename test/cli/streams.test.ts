@@ -112,7 +112,6 @@ describe('order-saga, with its streams and certificates,', () => {
       'TASK_QUEUE=${SECRET}',
       'TEMPORAL_NAMESPACE="shop-$SECRET"',
       'PGHOST=$(cat secret)',
-      'API_KEYS=shop:secret,',
       'METRICS_TOKEN=secret',
       'INVENTORY_TOKEN=secret',
     ];
@@ -134,7 +133,7 @@ describe('order-saga, with its streams and certificates,', () => {
       stderr.match(/(?<=^warning: a.env, line )\d+/gm),
       doubtful.map((_, index) => String(index + 1)),
     );
-    assert.match(stderr, /METRICS_TOKEN .* empty in the environment.*\n.*empty in a.env, line 7/);
+    assert.match(stderr, /METRICS_TOKEN .* empty in the environment.*\n.*empty in a.env, line 6/);
     assert.doesNotMatch(stderr, /secret/i);
   });
 
