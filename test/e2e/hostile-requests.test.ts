@@ -150,7 +150,8 @@ describe('guarantee: hostile requests', () => {
   });
 
   it('that are unusual but unambiguous place one order each', async () => {
-    const token = 'demo-token';
+    // Some of them have a proxy's headers, with which the demo token does not work.
+    const token = 'proxied-token';
     const requests = REQUEST_CASES.filter(({ accepted }) => accepted === true);
     const exchanges = requests.map((request) =>
       exchangeOf(request.what, request.answers, request, token),
