@@ -59,10 +59,11 @@ export const MONEY_RULES: readonly Rule[] = [
     }
   },
 
-  function* explainAgrees({ explained, payment, changes, sentByHand }) {
+  function* explainAgrees({ explained, payment, changes, byHandKeys }) {
     const moneyOf = providerMoney(payment, [...changes.values()]);
     for (const { orderId, exitCode, out } of explained) {
-      const isByHand = [...sentByHand].some((key) => key.startsWith(byHandKeyOf(orderId, '')));
+      // The service logs an operator's direct call even if it rejects it, and `explain` reports its unknown key.
+      const isByHand = [...byHandKeys].some((key) => key.startsWith(byHandKeyOf(orderId, '')));
       if (exitCode !== 0 && !isByHand && excessOf(moneyOf(orderId)).length === 0)
         yield broken('I21', `explain exits with ${exitCode}: ${out.slice(-300)}`, orderId);
     }

@@ -123,6 +123,20 @@ describe('checker.selftest: stopped and held calls', () => {
         'I21: explain exits with 5: twice',
       ]);
     });
+
+    it('passes if `explain` reports an operator’s direct call that the service has rejected', () => {
+      const downstreamKey = `by-hand:${CONFIRMED}:payment`;
+      const asked = { request: 'by-hand', tenant: 'operator', step: 'payment' } as const;
+
+      const findings = findingsOf(resolvedRun(), [
+        ...resolve(20),
+        [38, { type: 'invoke', id: 99, orderId: CONFIRMED, downstreamKey, ...asked }],
+        [39, { type: 'ok', id: 99, status: 400, headers: {}, body: '{}' }],
+        [40, { type: 'explain', orderId: CONFIRMED, exitCode: 5, out: downstreamKey }],
+      ]);
+
+      assert.deepEqual(findings, []);
+    });
   });
 });
 
