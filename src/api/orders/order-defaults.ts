@@ -1,6 +1,7 @@
 /** Decides whether an order may leave out the fields that have defaults. */
 import type { Config } from '../../platform/config.js';
 import { isDemo, ReadFailed } from '../../platform/downstream/charges.js';
+import { remembered } from '../../util/remembered.js';
 
 /** The service at the same URL can change its provider while the API runs. */
 const MAX_AGE_MS = 5_000;
@@ -18,17 +19,16 @@ export function createDefaultsCheck(
 ): HasDefaults {
   if (orderDefaults !== undefined) return () => Promise.resolve(orderDefaults);
   let known: boolean | undefined;
-  let expiresAt = 0;
-  let asking: Promise<void> | undefined;
-  const ask = async (): Promise<void> => {
-    known = await isDemo(payment).catch((error: unknown) => (isRejection(error) ? false : known));
-    if (known !== undefined) expiresAt = performance.now() + maxAgeMs;
-    asking = undefined;
+  const ask = async (): Promise<boolean> => {
+    known = await isDemo(payment).catch((error: unknown) => {
+      if (isRejection(error)) return false;
+      if (known === undefined) throw error;
+      return known;
+    });
+    return known;
   };
-  return async () => {
-    if (performance.now() >= expiresAt) await (asking ??= ask());
-    return known === true;
-  };
+  const read = remembered(ask, { resultMs: maxAgeMs, errorMs: 0 });
+  return () => read().catch(() => false);
 }
 
 const isRejection = (error: unknown): boolean =>
