@@ -97,7 +97,10 @@ export function connect(client: ClientOptions): Connection {
       // The wait ends before the deadline, so that an open order is a result and not an unknown outcome.
       const wait = Math.max(Math.min(waitSeconds, Math.floor(leftMs / 1_000 - 0.5)), 0);
       const prefer = wait > 0 ? `wait=${wait}` : 'respond-async';
-      const headers = idempotencyKey ? { 'idempotency-key': idempotencyKey, prefer } : {};
+      const headers = {
+        ...(idempotencyKey && { 'idempotency-key': idempotencyKey }),
+        ...(request.waitSeconds !== undefined && { prefer }),
+      };
       let cause: unknown;
       const lastResponse = await withTimeout(
         Math.min(leftMs, RESPONSE_TIMEOUT_MS + wait * 1_000),

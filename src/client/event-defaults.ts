@@ -23,4 +23,4 @@ export const completeOrder = (order: Order): Order =>
   });
 
 export const completeRefund = (refund: Refund): Refund =>
-  withDefaults(refund, { origin: 'api', pendingReason: null, items: [] });
+  withDefaults(refund, { reference: null, origin: 'api', pendingReason: null, items: [] });

@@ -1,9 +1,15 @@
-import type { Connection } from './connection.js';
+import type { Call, Connection } from './connection.js';
 import { orderPath, refundPath } from './paths.js';
 import type { Refund } from './schemas.js';
-import { backoffMs, pause } from './timing.js';
+import { backoffMs, DEFAULT_WAIT_SECONDS, pause } from './timing.js';
 import type { ApiResponse, CallOptions } from './types.js';
 import { waitFor } from './wait-for.js';
+
+const readCall = (orderId: string, refundId: string): Call<Refund> => ({
+  path: refundPath(orderId, refundId),
+  read: ({ status, json }) =>
+    status === 200 && json['refundId'] === refundId ? (json as Refund) : undefined,
+});
 
 export class Refunds {
   readonly #api: Connection;
@@ -13,9 +19,7 @@ export class Refunds {
   }
 
   async get(orderId: string, refundId: string, options: CallOptions = {}): Promise<Refund> {
-    const read = ({ status, json }: ApiResponse): Refund | undefined =>
-      status === 200 && json['refundId'] === refundId ? (json as Refund) : undefined;
-    return this.#api.call({ path: refundPath(orderId, refundId), read }, options);
+    return this.#api.call(readCall(orderId, refundId), options);
   }
 
   /** An order's refunds, oldest first. */
@@ -30,11 +34,14 @@ export class Refunds {
 
   /** Waits until the refund has `succeeded` or `failed`. */
   async wait(orderId: string, refundId: string, options: CallOptions = {}): Promise<Refund> {
+    const call = { ...readCall(orderId, refundId), waitSeconds: DEFAULT_WAIT_SECONDS };
     return waitFor(this.#api, orderId, options, async (limits) => {
       for (let reads = 0; !limits.signal?.aborted; reads += 1) {
-        const refund = await this.get(orderId, refundId, limits);
+        const nextAtMs = performance.now() + Math.max(backoffMs(reads), 1_000);
+        const refund = await this.#api.call(call, limits);
         if (refund.status !== 'pending') return refund;
-        await pause(Math.max(backoffMs(reads), 1_000), limits.signal);
+        // The API may not have waited, as for a refund that was made at the provider.
+        await pause(Math.max(nextAtMs - performance.now(), 0), limits.signal);
       }
       return undefined;
     });

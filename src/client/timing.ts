@@ -1,3 +1,6 @@
+/** How long the API is asked to hold a request until it has the outcome. */
+export const DEFAULT_WAIT_SECONDS = 10;
+
 const FIRST_RETRY_MS = 250;
 const MAX_RETRY_MS = 5_000;
 

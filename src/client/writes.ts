@@ -1,6 +1,7 @@
 /** The calls that take an idempotency key: what they check before sending, and which responses are their results. */
 import type { Call } from './connection.js';
 import { invalid, OrderSagaError, problemOf, slugOf } from './errors.js';
+import { DEFAULT_WAIT_SECONDS } from './timing.js';
 import type {
   ApiResponse,
   PlaceResult,
@@ -8,8 +9,6 @@ import type {
   RefundResult,
   WriteOptions,
 } from './types.js';
-
-const DEFAULT_WAIT_SECONDS = 10;
 
 /** The parameter's type is loose, because JavaScript callers may pass anything. */
 export function keyed(

@@ -302,7 +302,7 @@ export const OrderSchema = Type.Object({
   temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
 });
 
-export const PlacedRefundSchema = Type.Object({
+const REFUND_FIELDS = {
   refundId,
   orderId,
   amount: Type.Integer({
@@ -312,6 +312,15 @@ export const PlacedRefundSchema = Type.Object({
   }),
   currency: Type.String({ description: 'ISO 4217.' }),
   status: oneOf(REFUND_STATUSES, 'A provider may turn `succeeded` into `failed` later.'),
+};
+
+export const PlacedRefundSchema = Type.Object({
+  ...REFUND_FIELDS,
+  needsAttention: Type.Optional(
+    Type.Boolean({
+      description: 'True if the refund is pending because it needs an operator. Its steps say why.',
+    }),
+  ),
 });
 
 export const Warning = Type.String({
@@ -319,7 +328,8 @@ export const Warning = Type.String({
 });
 
 export const RefundSchema = Type.Object({
-  ...PlacedRefundSchema.properties,
+  ...REFUND_FIELDS,
+  reference: orNull(Type.String({ description: 'Your own number of the order.' })),
   origin: oneOf(
     REFUND_ORIGINS,
     '`provider` means that it was made there, such as in Stripe’s Dashboard.',

@@ -32,6 +32,7 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
   return {
     refundId,
     orderId,
+    reference: row.reference,
     amount: amountMinor,
     currency,
     status: refundStatusOf(row),
@@ -69,6 +70,7 @@ export function documentOfReported(order: OrderRow, reported: OtherRefund): Refu
   return {
     refundId: ownId ?? `REF-${digestOf(source).slice(0, 32)}`,
     orderId,
+    reference: order.reference,
     amount,
     currency,
     status,
@@ -108,7 +110,7 @@ export function refundDocuments(
     const reported = matched.get(row.id);
     const isPaidAnyway = moneyStepOf(row)?.state === 'refused' && reported?.status === 'succeeded';
     return {
-      ...documentOfRefund(ui, { ...row, reported }),
+      ...documentOfRefund(ui, { ...row, reported, reference: order.reference }),
       ...(isPaidAnyway && { status: reported.status }),
       ...(warning && { warning }),
     };

@@ -1,4 +1,4 @@
-import type { FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import type { RefundDocument } from '../../orders/documents.js';
@@ -6,7 +6,9 @@ import { documentOfRefund, refundDocuments } from '../../orders/refund-documents
 import type { HttpApp } from '../../platform/http/app.js';
 import { Problem } from '../../platform/http/problem.js';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
+import { createWaiting, readPreference } from '../../saga/internal/index.js';
 import { component } from '../openapi/components.js';
+import { REQUEST_HEADERS } from '../openapi/headers.js';
 import { jsonResponse } from '../openapi/responses.js';
 import { NoQuery, OrderParams } from '../schemas/common.js';
 import { RefundResponse } from '../schemas/documents.js';
@@ -18,7 +20,8 @@ const RefundList = component('RefundList', Type.Object({ refunds: Type.Array(Ref
 
 /** Reads and lists refunds, for their tenant and for operators. */
 export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, readOrder, refundStore, documents } = context;
+  const { authentication, readOrder, refundStore, documents, refunds, outcomes } = context;
+  const untilStored = createWaiting(context.draining);
 
   app.get(
     '/orders/:orderId/refunds',
@@ -54,13 +57,34 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         operationId: 'readRefund',
         tags: ['orders'],
         summary: 'Read a refund',
+        description: 'With `Prefer: wait=N`, the request waits for a pending refund to end.',
         params: RefundParams,
         querystring: NoQuery,
-        response: { 200: jsonResponse('The refund.', RefundResponse) },
+        headerParameters: [REQUEST_HEADERS.Prefer],
+        response: {
+          200: jsonResponse('The refund.', RefundResponse, { headers: ['Preference-Applied?'] }),
+        },
         problems: ['not-found'],
       },
     },
-    (request) => readRefund(context, request),
+    async (request, reply) => {
+      const refund = await readRefund(context, request);
+      const preference = readPreference([request.headers['prefer'] ?? []].flat().join(', '));
+      if (refund.status !== 'pending' || !preference?.waitSeconds) return refund;
+      const { tenant } = await readOrder(request, refund.orderId);
+      const saga = await refunds.options.store.read(tenant, refund.refundId);
+      // A refund that was made at the provider has no saga to wait for.
+      if (saga?.record === undefined) return refund;
+      await untilStored(
+        { feed: outcomes, records: refunds.options.store.records },
+        { ...saga.record, workflowId: saga.workflowId },
+        undefined,
+        preference.waitSeconds,
+        whenClosed(reply),
+      );
+      reply.header('preference-applied', preference.applied);
+      return readRefund(context, request);
+    },
   );
 
   app.get(
@@ -82,6 +106,14 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
       return { refunds: rows.map((row) => documentOfRefund(documents, row)) };
     },
   );
+}
+
+/** Aborts if the client disconnects. */
+function whenClosed({ raw }: FastifyReply): AbortSignal {
+  const closed = new AbortController();
+  if (raw.destroyed) closed.abort();
+  raw.once('close', () => closed.abort());
+  return closed.signal;
 }
 
 /** @throws Problem `not-found` */

@@ -46,9 +46,13 @@ export function addRefundRoutes(app: HttpApp, context: RouteContext): void {
           201: jsonResponse('The refund has succeeded.', PlacedRefund, {
             headers: ['Location', 'Idempotent-Replayed?', 'Preference-Applied?'],
           }),
-          202: jsonResponse('The refund is pending. Read it at `Location`.', PlacedRefund, {
-            headers: ['Location', 'Retry-After', 'Preference-Applied?'],
-          }),
+          202: jsonResponse(
+            'The refund is pending, or needs an operator. Read it at `Location`.',
+            PlacedRefund,
+            {
+              headers: ['Location', 'Retry-After', 'Preference-Applied?'],
+            },
+          ),
         },
         location: REFUND_LOCATION,
         problems: [
@@ -104,6 +108,7 @@ async function startRefund(
       tenant,
       scope,
       columns: { request: { reason, who, operator: authentication.operatorOf(request) } },
+      whileStuck: { needsAttention: true },
       admit: async (tx) => {
         const locked = await mirror.lockForRefund(tx, order, refundId);
         if (earlier === undefined && !isDeepStrictEqual(refundOf(refundId, asked, locked), refund))

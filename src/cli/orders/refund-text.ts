@@ -96,6 +96,15 @@ export function refundAdvice(
   );
 }
 
+/** Why a refund needs an operator: each stuck step with its error, and what that means. */
+export const stuckLines = (refund: RefundDocument): string[] =>
+  refund.steps
+    .filter(({ state }) => state === 'stuck')
+    .flatMap((step) => [
+      `stuck     ${step.name}${step.lastError ? `: ${step.lastError}` : ''}`,
+      `          ${refundAdvice(step, refund) ?? ''}`,
+    ]);
+
 const OWED_BOTH = 'Only if the customer is owed both';
 
 /** The commands that an operator runs next, if the refund has a stuck step that can be retried. */

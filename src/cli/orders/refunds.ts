@@ -15,7 +15,7 @@ import type { Terminal } from '../terminal.js';
 import { keyedJson, withKey } from './keyed-options.js';
 import type { KeyedOptions } from './keyed-options.js';
 import { factsOf, printInstruction } from './after-resolve.js';
-import { paintedRefundStatus, refundLines, retryRefundHints } from './refund-text.js';
+import { paintedRefundStatus, refundLines, retryRefundHints, stuckLines } from './refund-text.js';
 import { apiFor, ask, callerOf, requireOperator } from './shop.js';
 import type { Api, AsOperator, OperatorAction } from './shop.js';
 
@@ -80,7 +80,8 @@ function show(
 ): void {
   const { out, note, paint } = terminal;
   const { status, amount, currency } = current ?? result;
-  const label = paintedRefundStatus(terminal, current ?? { status, needsAttention: false });
+  const { needsAttention = false } = result;
+  const label = paintedRefundStatus(terminal, current ?? { status, needsAttention });
   const code = current?.failureCode ? `, ${plain(current.failureCode)}` : '';
   out(`${paint('bold', result.refundId)}  ${label}${code}`);
   out(`  order     ${result.orderId}`);
@@ -88,6 +89,7 @@ function show(
   const items = current?.items ?? [];
   if (status !== 'failed' && items.length > 0) out(`  restock   ${plain(unitsInWords(items))}`);
   if (current?.pendingReason) out(`  pending   ${plain(current.pendingReason)}`);
+  for (const line of current ? stuckLines(current) : []) out(`  ${plain(line)}`);
   out(`  key       ${key}`);
   if (result.replayed) out('  replayed  the key was used before, so no second refund was made');
   if (status === 'failed') note('The money was not returned. To try again, use a new key.');

@@ -46,7 +46,8 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
 
 /** The select list of a `RefundRow`, for the alias `o`. Add the columns `payment` and `hold` for its current state. */
 export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code,
-  (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items`;
+  (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items,
+  (select k.reference from orders k where k.order_id = o.order_id) as order_reference`;
 
 /** The value of the column `payment`, for an order or a refund with the alias `o`. */
 export const PAYMENT_OF_ORDER = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id)`;
@@ -68,6 +69,8 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   readonly key: string;
   /** The units that it returns, unless it is rejected. A row that was read with its order lacks those of a whole restock. */
   readonly items: readonly OrderItem[];
+  /** The order's reference. A row that was read with its order lacks it. */
+  readonly reference: string | null;
   readonly hasFailedLater: boolean;
   readonly failedLaterCode: string | null;
   readonly hold?: Hold | undefined;
@@ -86,6 +89,7 @@ export function toRefundRow(row: Columns): RefundRow {
     ...PRIVATE_FIELDS.fromRow(row),
     key,
     items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
+    reference: (row['order_reference'] ?? null) as string | null,
     hasFailedLater: row['failed_later_at'] !== null,
     failedLaterCode: row['failed_later_code'] as string | null,
     hold: (row['hold'] ?? undefined) as Hold | undefined,

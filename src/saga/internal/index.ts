@@ -3,6 +3,8 @@
  * It loads `pg` and Node's modules, so neither workflow code nor browser code may import it.
  */
 export { digestOf, workflowIdFor } from '../client/start/key.js';
+export { readPreference } from '../client/start/prefer.js';
+export { createWaiting } from '../client/start/waiting.js';
 export { OUTDATED_RUN, WORKFLOW_NOTE } from '../common/index.js';
 export type { Overflow, SagaInstance } from '../common/index.js';
 export { IS_LIVE } from '../postgres/calls.js';

@@ -9,10 +9,14 @@ import type { SagaTable } from './table.js';
 import { runCallback } from './user-callback.js';
 
 /** A request with an idempotency key. */
-export interface KeyedRequest extends RecordRef {
+/** What it takes to find a request's record. */
+export interface RequestRef extends RecordRef {
+  readonly workflowId: string;
+}
+
+export interface KeyedRequest extends RequestRef {
   /** The raw key. It is stored for support queries and goes nowhere else. */
   readonly key: string;
-  readonly workflowId: string;
 }
 
 /** A final response, which is replayed byte for byte. Header names are in lower case. */
@@ -82,7 +86,7 @@ export type Records = {
   ): Promise<RecordState | PurgedKey>;
 
   /** The record's state, also after its expiry. */
-  find(request: KeyedRequest): Promise<RecordState | undefined>;
+  find(request: RequestRef): Promise<RecordState | undefined>;
 
   /** @returns undefined if the key has a record, or no row. */
   findPurged(request: KeyedRequest): Promise<PurgedKey | undefined>;
@@ -109,7 +113,7 @@ export type Records = {
 /** The idempotency records, in `table`: one row per key, and the first insert wins. @param sagas the rows of the saga that asks. */
 export function createRecords(pool: pg.Pool, table: string, sagas?: Sagas): Records {
   const statements = statementsOn(table, sagas);
-  const read: (request: KeyedRequest) => Promise<RecordRow | undefined> = batchedRead(
+  const read: (request: RequestRef) => Promise<RecordRow | undefined> = batchedRead(
     pool,
     ['tenant', 'scope', 'keyDigest'],
     statements.read,
@@ -204,7 +208,7 @@ interface RecordRow {
   readonly is_own: boolean | null;
 }
 
-function toState(row: RecordRow, { requestHash, workflowId }: KeyedRequest): RecordState {
+function toState(row: RecordRow, { requestHash, workflowId }: RequestRef): RecordState {
   // The row decides, so that a key still replays after a change of `workflowIdPrefix`.
   if (!(row.is_own ?? row.workflow_id === workflowId)) return OTHER_SAGA;
   const { answer_status: status, answer_headers: headers, answer_body: body } = row;

@@ -162,7 +162,9 @@ export function createStateWrites<Input>(parts: StoreParts<Input>) {
 
   async function reported({ tenant, id }: Ref, changed: Changed): Promise<Changed> {
     const row = changed.needsAttentionNow ? await read(tenant, id) : undefined;
-    if (row !== undefined) listener.onNeedsAttention?.(row.input);
+    if (row === undefined) return changed;
+    announceProgress(pool, row.workflowId).catch(onNotifyError);
+    listener.onNeedsAttention?.(row.input);
     return changed;
   }
 

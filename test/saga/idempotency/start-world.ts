@@ -162,7 +162,10 @@ export class StartWorld {
   }
 }
 
-function stateOf(row: Row | undefined, { requestHash }: KeyedRequest): RecordState | undefined {
+function stateOf(
+  row: Row | undefined,
+  { requestHash }: Pick<KeyedRequest, 'requestHash'>,
+): RecordState | undefined {
   if (row === undefined) return undefined;
   if (row.requestHash !== requestHash) {
     return { kind: 'other-body', finished: row.response !== undefined };

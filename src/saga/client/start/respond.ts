@@ -41,6 +41,11 @@ export interface AnswerOptions<Input> extends RowOptions {
    * the customer must do. They are not stored. Return undefined if the event has happened, to keep waiting.
    */
   whileWaiting?(saga: SagaRow<Input>): Promise<object | undefined>;
+  /**
+   * With these fields, a request gets its 202 as soon as the saga needs an operator.
+   * @internal
+   */
+  readonly whileStuck?: object;
 }
 
 export interface WaitOptions {
@@ -164,7 +169,7 @@ function final(id: string, response: StoredResponse, isReplay: boolean, more?: o
   return { ...response, id, isReplay, headers: { ...more, ...replayed, ...response.headers } };
 }
 
-/** Finds out whether a step waits for an outside event, and keeps the fields that the 202 then has. */
+/** Finds out whether the saga waits for an operator or an outside event, and keeps the fields that the 202 then has. */
 function watchForWait<Input>(
   saga: Startable<Input>,
   { tenant, id }: Pick<SagaRef, 'tenant' | 'id'>,
@@ -174,11 +179,21 @@ function watchForWait<Input>(
   return {
     fields: () => fields,
     shouldEnd: async (): Promise<boolean> => {
-      if (!Object.values(saga.definition.steps ?? {}).some(({ wait }) => wait)) return false;
-      // If Postgres is down, the request goes on waiting.
-      const row = await saga.waitingRow?.(tenant, id).catch(() => undefined);
-      if (row !== undefined) fields = options.whileWaiting ? await options.whileWaiting(row) : {};
+      fields = (await fieldsIfStuck()) ?? (await fieldsIfWaiting()) ?? fields;
       return fields !== undefined;
     },
   };
+
+  // If Postgres is down, both return undefined, and the request goes on waiting.
+  async function fieldsIfStuck(): Promise<object | undefined> {
+    if (options.whileStuck === undefined) return undefined;
+    const row = await saga.options.store.read(tenant, id).catch(() => undefined);
+    return row?.status === 'needs_attention' ? options.whileStuck : undefined;
+  }
+
+  async function fieldsIfWaiting(): Promise<object | undefined> {
+    if (!Object.values(saga.definition.steps ?? {}).some(({ wait }) => wait)) return undefined;
+    const row = await saga.waitingRow?.(tenant, id).catch(() => undefined);
+    return row && (options.whileWaiting ? options.whileWaiting(row) : {});
+  }
 }

@@ -1,5 +1,5 @@
 import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
-import type { KeyedRequest, Records, StoredResponse } from '../../postgres/records.js';
+import type { Records, RequestRef, StoredResponse } from '../../postgres/records.js';
 
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
 const POLL_INTERVAL_MS = 1_000;
@@ -20,7 +20,7 @@ interface Sources {
 /** Waits for a request's stored response. @param runId the workflow's run, if this request started it. */
 export type UntilStored = (
   sources: Sources,
-  request: KeyedRequest,
+  request: RequestRef,
   runId: string | undefined,
   seconds: number,
   signal: AbortSignal | undefined,

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
+import { createLogger } from '../../src/platform/logger.js';
+import { createEndpoints } from '../../src/webhooks/endpoints.js';
+import { renderBody } from '../../src/webhooks/event-body.js';
+import { queryOf } from '../../src/webhooks/queue.js';
+import type { PendingDelivery } from '../../src/webhooks/queue.js';
+import { LIMITS } from '../support/orders.js';
+import { createDatabase } from '../support/postgres.js';
+import type { TestDatabase } from '../support/postgres.js';
+import { reported } from '../support/reported-refund.js';
+import { insertOrder, insertRefund } from './support.js';
+import type { Event } from './support.js';
+
+const UI = { namespace: 'default', temporalUiUrl: undefined };
+
+describe('a refund’s event', () => {
+  let database: TestDatabase;
+
+  async function references(): Promise<unknown[][]> {
+    const query = queryOf(database.pool);
+    const events = await query<PendingDelivery>(
+      'select event_id as "eventId", type from webhook_events order by created_at',
+    );
+    const bodies = await Promise.all(events.map((one) => renderBody(query, UI, LIMITS, one)));
+    return bodies
+      .map((body) => JSON.parse(body!) as Event)
+      .map(({ type, data }) => [type, data['origin'], data['reference']]);
+  }
+
+  before(async () => {
+    database = await createDatabase('orders');
+  });
+  after(() => database.drop());
+
+  it('has the order’s reference, whoever made the refund, until the order is redacted', async () => {
+    const { pool } = database;
+    const orderId = await insertOrder(pool, 'demo', { reference: 'WEB-1' });
+    const types = ['refund.succeeded', 'refund.failed', 'refund.needs_attention'] as const;
+    await createEndpoints(pool).create('demo', 'https://shop.example', types);
+    const mirror = createPaymentMirror(pool, LIMITS, UI, createLogger('test', 'silent'));
+    const expected = (reference: string | null) => [
+      ['refund.succeeded', 'provider', reference],
+      ...types.map((type) => [type, 'api', reference]),
+    ];
+
+    await mirror.add((await mirror.store.read(orderId))!, {
+      version: 1,
+      state: 'charged',
+      amountCharged: 1_000,
+      providerRefunds: [reported(100)],
+      dispute: null,
+    });
+    for (const status of ['confirmed', 'cancelled', 'needs_attention'])
+      await insertRefund(pool, 'demo', orderId, { status });
+
+    assert.deepEqual(await references(), expected('WEB-1'));
+    await pool.query('select redact_order($1)', [orderId]);
+    assert.deepEqual(await references(), expected(null));
+  });
+});
