@@ -14,7 +14,15 @@ interface ObjectSchema {
 }
 
 /** Forms and generated clients send these empty. An empty `userId` stays an error: it must not list all users. */
-const ABSENT_IF_EMPTY = ['status', 'attention', 'cursor', 'limit', 'createdFrom', 'createdTo'];
+const ABSENT_IF_EMPTY = [
+  'status',
+  'attention',
+  'cursor',
+  'limit',
+  'createdFrom',
+  'createdTo',
+  'changedFrom',
+];
 
 const nullFields = new WeakMap<FastifyRequest, readonly string[]>();
 

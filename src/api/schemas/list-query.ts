@@ -74,6 +74,9 @@ export const ListQuery = Type.Object(
           'Matches the end of the order ID (8 characters or more), the payment ID, the idempotency key, a metadata value, or any part of the reference or user ID (3 characters or more). It ignores case, outer spaces and a leading `#`.',
       }),
     ),
+    changedFrom: moment(
+      'Finds the orders that were placed or have changed at this time or later. A refund or a dispute is a change too, although it leaves updatedAt as it is. A change can commit after a later one, so let the periods of two requests overlap.',
+    ),
   },
   { additionalProperties: false },
 );
@@ -83,10 +86,12 @@ export type ListQuery = Static<typeof ListQuery>;
 export function periodOf({
   createdFrom: from,
   createdTo: to,
-}: ListQuery): Pick<ListFilter, 'createdFrom' | 'createdBefore'> {
+  changedFrom,
+}: ListQuery): Pick<ListFilter, 'createdFrom' | 'createdBefore' | 'changedFrom'> {
   return {
     ...(from && { createdFrom: momentOf('createdFrom', from).from }),
     ...(to && { createdBefore: momentOf('createdTo', to).to }),
+    ...(changedFrom && { changedFrom: momentOf('changedFrom', changedFrom).from }),
   };
 }
 

@@ -27,6 +27,8 @@ export interface ListFilter {
   readonly reference?: string | undefined;
   readonly createdFrom?: Date;
   readonly createdBefore?: Date;
+  /** The order was placed or has changed at this time or later. Its refunds and its dispute count too. */
+  readonly changedFrom?: Date;
   /** Exactly an order id, a reference, a user id or an idempotency key. */
   readonly q?: string | undefined;
   /** What a person has typed. */
@@ -67,6 +69,36 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
     return pool.query<ListRow>(sql.found, [...withQ, ...found]);
   }
 
+  /** @param changedFrom keeps only the orders that were placed before this time, and have changed since. */
+  async function read(
+    fields: ListFilter,
+    after: ListPosition | undefined,
+    count: number,
+    changedFrom?: Date,
+  ): Promise<readonly ListRow[]> {
+    const { tenant, status, userId, reference, createdFrom, createdBefore, attention } = fields;
+    const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
+    const values = [...filter, after?.createdAtUs, after?.orderId, count, attention, changedFrom];
+    return (await rowsOf(fields, values)).rows;
+  }
+
+  /**
+   * The orders that were placed since `changedFrom` come first, and then the older ones that have changed. One condition
+   * for both would make the last page read the whole table.
+   */
+  async function readFiltered(
+    fields: ListFilter,
+    after: ListPosition | undefined,
+    count: number,
+  ): Promise<readonly ListRow[]> {
+    const { changedFrom, createdFrom } = fields;
+    if (changedFrom === undefined || (createdFrom !== undefined && createdFrom >= changedFrom))
+      return read(fields, after, count);
+    const placed = await read({ ...fields, createdFrom: changedFrom }, after, count);
+    if (placed.length === count) return placed;
+    return [...placed, ...(await read(fields, after, count - placed.length, changedFrom))];
+  }
+
   return {
     /** @param after the end of the previous page, or undefined for the first page. */
     async page(
@@ -74,11 +106,8 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
       after: ListPosition | undefined,
       limit: number,
     ): Promise<OrderPage> {
-      const { tenant, status, userId, reference, createdFrom, createdBefore } = fields;
-      const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
       // The extra row shows whether there is a next page.
-      const values = [...filter, after?.createdAtUs, after?.orderId, limit + 1, fields.attention];
-      const { rows } = await rowsOf(fields, values);
+      const rows = await readFiltered(fields, after, limit + 1);
       const shown = rows.slice(0, limit);
       const last = rows.length > limit ? shown.at(-1) : undefined;
       return {
@@ -100,12 +129,20 @@ const IN_RANGE = `($1::text is null or o.tenant = $1)
     and ($7::bigint is null
       or (o.created_at, o.order_id) < (timestamptz 'epoch' + $7 * interval '1 microsecond', $8))`;
 
+/** The orders from before $11 that have changed since. The table lacks the steps of an order's first minute. */
+const CHANGED = `
+  select o.order_id from order_change_times o where o.changed_at >= $11 and o.created_at < $11 and ${IN_RANGE}
+  union
+  select o.order_id from orders o
+  where o.updated_at >= $11 and o.created_at < $11 and o.created_at >= $11 - interval '1 minute' and ${IN_RANGE}`;
+
 /** Postgres plans each call with its values, so it drops the null conditions and picks an index for the rest. */
 const FILTERED = `from orders o
   where ${IN_RANGE}
     and ($2::text is null or o.status = $2)
     and ($3::text is null or o.user_id = $3)
-    and ($4::text is null or o.reference = $4)`;
+    and ($4::text is null or o.reference = $4)
+    and ($11::timestamptz is null or o.order_id = any(array(${CHANGED})))`;
 
 const NEWEST = 'order by o.created_at desc, o.order_id desc limit $9';
 
@@ -118,21 +155,21 @@ function statementsFor(
     and ($10::boolean is not true or o.order_id = any(array(table needing)))
     and ($10 is not false or o.order_id not in (table needing))`;
   const needing = `needing as (select order_id from ${attentionCases(limits)})`;
-  const withQ = `${filtered} and ($11::text is null
-    or o.reference = $11 or o.user_id = $11 or o.order_id = $12 or o.workflow_id = any($13::text[]))`;
+  const withQ = `${filtered} and ($12::text is null
+    or o.reference = $12 or o.user_id = $12 or o.order_id = $13 or o.workflow_id = any($14::text[]))`;
   return {
     list: { with: needing, filtered: withQ, inRange: IN_RANGE },
     found: `
       with ${needing} select ${columns} ${withQ}
-        and (o.order_id = any($14::text[]) or o.workflow_id = any($15::text[])) ${NEWEST}`,
+        and (o.order_id = any($15::text[]) or o.workflow_id = any($16::text[])) ${NEWEST}`,
     page: `with ${needing} select ${columns} ${filtered} ${NEWEST}`,
     // Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders.
     exact: `
       with ${needing}, found as materialized (
-        (select o.* ${filtered} and o.reference = $11 ${NEWEST})
-        union all (select o.* ${filtered} and o.user_id = $11 ${NEWEST})
-        union all (select o.* ${filtered} and o.order_id = $12)
-        union all (select o.* ${filtered} and o.workflow_id = any($13::text[]))
+        (select o.* ${filtered} and o.reference = $12 ${NEWEST})
+        union all (select o.* ${filtered} and o.user_id = $12 ${NEWEST})
+        union all (select o.* ${filtered} and o.order_id = $13)
+        union all (select o.* ${filtered} and o.workflow_id = any($14::text[]))
       )
       select distinct on (o.created_at, o.order_id) ${columns} from found o ${NEWEST}`,
   };

@@ -14,7 +14,7 @@ const ID_END = /^(?:(?:ord-)? ?(?:…|\.{3}) ?)?((?:o?r?d?-)?[0-9a-f]{8,32})$/;
 /** Postgres's error for a character that the database's encoding lacks. No order can have such a text. */
 const UNTRANSLATABLE = '22P05';
 
-/** The SQL of a list. Its parameters are $1 to $13: the tenant first, $5 to $8 for the period and cursor, $9 the limit. */
+/** The SQL of a list. Its parameters are $1 to $14: the tenant first, $5 to $8 for the period and cursor, $9 the limit. */
 export interface ListSql {
   readonly with: string;
   /** The `from` and `where` clauses, for the alias `o`. */
@@ -69,10 +69,10 @@ interface Found {
 /** Returns the search condition for the alias `s`. Postgres evaluates the functions once, when it plans the call. */
 const matches = (
   isCandidate = 'true',
-): string => `(s.wholes @> array[search_digest(search_fold($14))]
-  or $15 and ${isCandidate} and position(search_fold($14) in s.parts) > 0
-  or $16::text is not null and s.wholes @> array[search_id_digest(search_fold($16))]
-    and right(lower(s.order_id), length($16)) = $16)`;
+): string => `(s.wholes @> array[search_digest(search_fold($15))]
+  or $16 and ${isCandidate} and position(search_fold($15) in s.parts) > 0
+  or $17::text is not null and s.wholes @> array[search_id_digest(search_fold($17))]
+    and right(lower(s.order_id), length($17)) = $17)`;
 
 const NEWEST_FIRST = 'order by o.created_at desc, o.order_id desc';
 
@@ -86,10 +86,10 @@ const statementsFor = (list: ListSql): Readonly<Record<'recent' | 'indexed', str
       select r.order_id from recent r, lateral (select * from order_search where order_id = r.order_id offset 0) s
       where ${matches()} limit $9)
     select case when (select count(*) from found) = $9 or (select count(*) from recent) < $9 * ${RECENT_PAGES}
-      then array(table found) end as ids, search_rare_grams(search_fold($14)) as grams`,
+      then array(table found) end as ids, search_rare_grams(search_fold($15)) as grams`,
   indexed: `
     with ${list.with} select array(
       select m.order_id from (
-        select o.order_id from (select * from order_search s where ${matches('s.grams @> $17::integer[]')}) o where ${list.inRange} ${NEWEST_FIRST} offset 0
+        select o.order_id from (select * from order_search s where ${matches('s.grams @> $18::integer[]')}) o where ${list.inRange} ${NEWEST_FIRST} offset 0
       ) m, lateral (select ${list.filtered} and o.order_id = m.order_id offset 0) listed limit $9) as ids`,
 });

@@ -32,7 +32,7 @@ def before_call(context, case, kwargs):
         body = {**body, "step": "payment"}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
-    for name in ("createdFrom", "createdTo"):
+    for name in ("createdFrom", "createdTo", "changedFrom"):
         if case.query and case.query.get(name):
             case.query[name] = on_a_real_day(case.query[name])
 
