@@ -227,21 +227,20 @@ describe('support console', function () {
     assert.ok(!(await page.content()).includes(userId));
   });
 
-  it('repeats a refund whose response was lost under the same key, also after a reload', async () => {
+  it('repeats a refund that got no response under the same key, also after a reload', async () => {
     const orderId = await place();
     const keys: unknown[] = [];
     await page.route('**/refunds', async (route) => {
       if (route.request().method() !== 'POST') return route.continue();
       if (keys.push(route.request().headers()['idempotency-key']) > 2) return route.continue();
-      await route.fetch();
       return route.fulfill({ status: 504, contentType: 'text/html', body: '<h1>Timeout</h1>' });
     });
     await open(orderId);
     await press('Refund');
     await page.getByLabel('Amount').fill('10');
     await press('Refund $10.00');
-    await sees(dialog(), 'not known whether this refund was made');
-    assert.ok(await page.getByLabel('Amount').isDisabled());
+    await sees(dialog(), 'not known whether your refund of $10.00 was made');
+    assert.equal(await page.getByLabel('Amount').count(), 0);
     await Promise.all([page.waitForResponse((one) => one.status() === 504), press('Send again')]);
 
     await page.reload();
@@ -274,7 +273,7 @@ describe('support console', function () {
     await press('Refund $45.00');
 
     await sees(entries(), 'Refund of $45.00 failed', 'Failure code');
-    await press('Close');
+    await sees(page.getByRole('status'), 'The refund of $45.00 has failed');
     await press('Refund');
     await page.getByLabel('Amount').fill('5');
     await press('Refund $5.00');

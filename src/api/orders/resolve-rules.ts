@@ -20,7 +20,7 @@ import { madeAs } from './resolve-warnings.js';
 export const NO_MONEY = 'This step returns no money.';
 
 const HOLDINGS_UNKNOWN =
-  "The payment could not be read, so it is unknown what the provider has charged. Look it up in the provider's dashboard, refund any charge there, and resolve without paidOutside.";
+  "The payment could not be read, so it is unknown what the provider has charged. Look it up in the provider's dashboard, refund any charge there, and resolve it as returned through the provider.";
 
 /** @throws Problem if there is a reason. */
 export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | undefined): void {

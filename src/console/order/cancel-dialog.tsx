@@ -1,25 +1,37 @@
 import { formatMoney } from '../../domain/money.js';
-import type { OrderDocument } from '../documents.js';
 import { shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field } from './confirm-dialog.js';
+import type { DialogProps, Field, Result } from './confirm-dialog.js';
+import { CONFIRMED_FIRST } from './failure-text.js';
+import type { OrderDetails } from './use-order.js';
 
-export function CancelDialog({
-  order,
-  token,
-  onClose,
-}: DialogProps & { readonly order: OrderDocument }) {
-  const send = async (field: Field): Promise<string> => {
-    await shopOf(token).orders.cancel(order.orderId, { who: field('who') });
-    return 'The cancel was requested.';
+export function CancelDialog(props: DialogProps) {
+  const { orderId, amount, currency } = props.details.order;
+  const send = async (field: Field): Promise<Result> => {
+    await shopOf(props.token).orders.cancel(orderId, { who: field('who') });
+    // An accepted cancel can still lose to the confirmation.
+    return ({ order }) =>
+      order.status === 'confirmed' ? CONFIRMED_FIRST : 'The cancel was requested.';
   };
   return (
-    <ConfirmDialog title="Cancel this order?" confirm="Cancel order" send={send} onClose={onClose}>
+    <ConfirmDialog
+      {...props}
+      title="Cancel this order?"
+      confirm="Cancel order"
+      obstacleOf={obstacleOf}
+      send={send}
+    >
       <p>
-        The payment of {formatMoney(order.amount, order.currency)} will be stopped or refunded, and
-        reserved items will be released. You cannot reverse this.
+        The payment of {formatMoney(amount, currency)} will be stopped or refunded, and reserved
+        items will be released. You cannot reverse this.
       </p>
       <WhoField />
     </ConfirmDialog>
   );
+}
+
+function obstacleOf({ order: { status } }: OrderDetails): string | undefined {
+  if (status === 'processing') return undefined;
+  if (status === 'confirmed') return CONFIRMED_FIRST;
+  return `The order is already ${status === 'cancelled' ? status : 'being cancelled'}.`;
 }

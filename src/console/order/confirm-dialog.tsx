@@ -1,51 +1,83 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { OrderSagaError } from '../../client/index.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
-import { reasonOf } from '../../util/reason-of.js';
+import { moneyStatement } from '../../domain/money-statement.js';
 import { Failure } from '../labels.js';
 import { pressOnce, SendButton } from '../send-button.js';
+import { failureText } from './failure-text.js';
+import type { OrderDetails } from './use-order.js';
+
+/** Says what has come of an action. The page asks again whenever the order changes. */
+export type Result = (details: OrderDetails) => string;
 
 /** The props of every dialog. */
 export interface DialogProps {
   readonly token: string;
-  /** @param notice what happened, if the action was carried out. */
-  readonly onClose: (notice?: string) => void;
+  /** The order as the page shows it now. */
+  readonly details: OrderDetails;
+  readonly read: () => Promise<OrderDetails>;
+  /** @param result is given if the action was carried out. */
+  readonly onClose: (result?: Result) => void;
 }
 
 /** Reads a text field of the form. It returns undefined for an empty one, which JSON then leaves out. */
 export type Field = (name: string) => string | undefined;
 
-interface ConfirmDialogProps extends Pick<DialogProps, 'onClose'> {
+interface ConfirmDialogProps extends DialogProps {
   readonly title: string;
-  /** The label of the confirm button. Without one, the dialog can only be closed. */
-  readonly confirm: string | undefined;
-  /** @returns the notice. @throws Error whose message the dialog shows. */
-  readonly send: (field: Field) => Promise<string>;
+  /** The label of the confirm button. */
+  readonly confirm: string;
+  /** What the user's decision rests on. If that changes, the dialog asks again. */
+  readonly factsOf?: (details: OrderDetails) => unknown;
+  /** Why the action is not possible, if it is not. The dialog then says only that. */
+  readonly obstacleOf: (details: OrderDetails) => string | undefined;
+  /** @throws Error that the dialog shows. */
+  readonly send: (field: Field) => Promise<Result>;
   readonly children: ComponentChildren;
 }
 
-/** Asks before an action, and sends one request at a time. */
-export function ConfirmDialog({ title, confirm, send, onClose, children }: ConfirmDialogProps) {
+/** Asks before an action. It reads the order once more, and sends the request only if the user has seen those facts. */
+export function ConfirmDialog(props: ConfirmDialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
+  const result = useRef<Result>(undefined);
   // State changes only with the next render, and two submits may come before that.
   const inFlight = useRef(false);
-  const [isSending, setSending] = useState(false);
+  // The request itself changes the order, so the dialog shows what was confirmed until the response.
+  const [confirmed, setConfirmed] = useState<ConfirmDialogProps>();
   const [failure, setFailure] = useState('');
   useLayoutEffect(() => dialog.current?.showModal(), []);
 
+  const { details, read, title, confirm, factsOf, obstacleOf, send, children } = confirmed ?? props;
+  const isSending = confirmed !== undefined;
+  const obstacle = obstacleOf(details);
+  const facts = JSON.stringify(factsOf?.(details));
+  const [firstFacts] = useState(facts);
+
+  // If this read fails, the page's next poll says so.
+  const catchUp = (): Promise<unknown> => read().catch(() => undefined);
+
   async function submit(form: HTMLFormElement): Promise<void> {
-    if (inFlight.current || confirm === undefined) return;
+    if (inFlight.current || obstacle !== undefined) return;
     const fields = new FormData(form);
     inFlight.current = true;
-    setSending(true);
+    setConfirmed(props);
     setFailure('');
     try {
-      const notice = await send((name) => (fields.get(name) as string | null)?.trim() || undefined);
-      dialog.current?.close(notice);
+      const now = await read();
+      if (obstacleOf(now) !== undefined || JSON.stringify(factsOf?.(now)) !== facts)
+        throw new Error('Nothing was sent, because the order has changed.');
+      result.current = await send(
+        (name) => (fields.get(name) as string | null)?.trim() || undefined,
+      );
+      await catchUp();
+      dialog.current?.close();
     } catch (error) {
-      setFailure(reasonOf(error));
+      // After a lost race, the order says who has won it.
+      if (error instanceof OrderSagaError) await catchUp();
+      setFailure(failureText(error));
       inFlight.current = false;
-      setSending(false);
+      setConfirmed(undefined);
     }
   }
 
@@ -54,7 +86,7 @@ export function ConfirmDialog({ title, confirm, send, onClose, children }: Confi
       ref={dialog}
       aria-labelledby="dialog-title"
       onCancel={(event) => inFlight.current && event.preventDefault()}
-      onClose={(event) => onClose(event.currentTarget.returnValue || undefined)}
+      onClose={() => props.onClose(result.current)}
     >
       <form
         onKeyDown={pressOnce}
@@ -65,13 +97,21 @@ export function ConfirmDialog({ title, confirm, send, onClose, children }: Confi
         }}
       >
         <h2 id="dialog-title">{title}</h2>
-        {children}
-        <Failure text={failure} />
+        <p class="notice" role="status">
+          {obstacle}
+        </p>
+        {obstacle === undefined && (
+          <>
+            {children}
+            {facts !== firstFacts && <ChangeCheck key={facts} details={details} />}
+            <Failure text={failure} />
+          </>
+        )}
         <div class="buttons end">
           <SendButton isOff={isSending} onPress={() => dialog.current?.close()}>
             Close
           </SendButton>
-          {confirm !== undefined && (
+          {obstacle === undefined && (
             <SendButton type="submit" class="primary" isOff={isSending}>
               {isSending ? 'Sending…' : confirm}
             </SendButton>
@@ -82,12 +122,27 @@ export function ConfirmDialog({ title, confirm, send, onClose, children }: Confi
   );
 }
 
+/** A change can appear just before a press, so a second press alone does not prove that the user has seen it. */
+function ChangeCheck({ details: { order, refunds } }: Pick<DialogProps, 'details'>) {
+  return (
+    <div class="card stuck" role="alert">
+      <p>
+        <strong>The order has changed since you opened this dialog.</strong>
+      </p>
+      <p>It now says: {moneyStatement(order, refunds)}.</p>
+      <label class="choice">
+        <input type="checkbox" required />I have checked the details above again
+      </label>
+    </div>
+  );
+}
+
 /** The field `who`, which the API stores beside the name of the token. */
-export function WhoField({ value = '' }: { readonly value?: string | undefined }) {
+export function WhoField() {
   return (
     <label>
       Your name (optional, not verified)
-      <input name="who" maxLength={ORDER_LIMITS.whoLength} defaultValue={value} />
+      <input name="who" maxLength={ORDER_LIMITS.whoLength} />
     </label>
   );
 }

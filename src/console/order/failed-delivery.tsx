@@ -1,12 +1,12 @@
 /** What support staff need to see of a webhook that the shop has not accepted. */
 import { useState } from 'preact/hooks';
-import { reasonOf } from '../../util/reason-of.js';
 import type { DeliveryDocument } from '../documents.js';
 import { Facts, Time } from '../labels.js';
 import { SendButton } from '../send-button.js';
 import { shopOf } from '../shop.js';
 import { tokenOf } from '../tokens.js';
 import type { Tokens } from '../tokens.js';
+import { failureText } from './failure-text.js';
 
 interface FailedDeliveryProps {
   readonly delivery: DeliveryDocument;
@@ -26,13 +26,13 @@ export function FailedDelivery({ delivery, tokens, onResent }: FailedDeliveryPro
     shopOf(token)
       .request<{ readonly payload: string }>(path)
       .then((loaded) => setPayload(JSON.stringify(JSON.parse(loaded.payload), null, 2)))
-      .catch((error: unknown) => setPayload(reasonOf(error)));
+      .catch((error: unknown) => setPayload(failureText(error)));
   };
   const resend = (): void => {
     setSending(true);
     void shopOf(token)
       .request(`${path}/resend`, { method: 'POST' })
-      .then(() => 'It is being sent again.', reasonOf)
+      .then(() => 'It is being sent again.', failureText)
       .then((text) => {
         setResult(text);
         setSending(false);

@@ -1,15 +1,13 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { isOverdue } from '../../client/order.js';
-import { rulesOutRefunds } from '../../domain/dispute.js';
 import { moneyStatement } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
-import { isFinal } from '../../saga/model/index.js';
 import { Failure, Status } from '../labels.js';
 import { canOperate, tokenOf } from '../tokens.js';
 import type { Tokens } from '../tokens.js';
 import { CancelDialog } from './cancel-dialog.js';
-import type { DialogProps } from './confirm-dialog.js';
+import type { DialogProps, Result } from './confirm-dialog.js';
 import { FailedDelivery } from './failed-delivery.js';
 import { InstructionNotices } from './instruction-notices.js';
 import {
@@ -22,8 +20,10 @@ import {
 import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
 import { RedactDialog } from './redact-dialog.js';
 import { RefundDialog } from './refund-dialog.js';
+import { refundableOf } from './refund-request.js';
 import { StuckDialog } from './stuck-dialog.js';
 import { OverdueNotice, stuckCompensations, StuckNotice, stuckRefundSteps } from './stuck.js';
+import type { Action, Stuck } from './stuck.js';
 import { timelineOf } from './timeline.js';
 import { useOrder } from './use-order.js';
 
@@ -32,13 +32,13 @@ interface OrderPageProps {
   readonly tokens: Tokens;
 }
 
+type Dialog = (props: DialogProps) => ComponentChildren;
+
 export function OrderPage({ orderId, tokens }: OrderPageProps) {
   const token = tokenOf(tokens);
-  const { data, failure, reload } = useOrder(orderId, token);
+  const { data, failure, reload, read } = useOrder(orderId, token);
   const heading = useRef<HTMLHeadingElement>(null);
-  // A dialog keeps what it was opened with, so a refresh cannot change what the user confirms.
-  const [dialog, setDialog] = useState<ComponentChildren>();
-  const [notice, setNotice] = useState('');
+  const [{ Dialog, result }, show] = useState<{ Dialog?: Dialog; result?: Result | undefined }>({});
 
   if (data === undefined) {
     return (
@@ -53,15 +53,8 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   }
 
   const { order, refunds, deliveries } = data;
-  const { amount, amountRefunded, amountPending = 0, amountKept = 0 } = order;
-  const remainder =
-    order.status === 'confirmed' ? amount - amountRefunded - amountPending : amountKept;
-  const refundable = rulesOutRefunds(order.dispute) ? 0 : Math.max(remainder, 0);
+  const refundable = refundableOf(order);
   const canChange = !tokens.caller.readOnly;
-  const isFinished =
-    isFinal(order.status) &&
-    order.attention.length === 0 &&
-    refunds.every(({ status }) => status !== 'pending');
   const allStuck = [
     ...stuckCompensations(order, refunds),
     ...refunds.flatMap((one) => stuckRefundSteps(one, order)),
@@ -71,15 +64,13 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
     order.status === 'confirmed' && canOperate(tokens)
       ? unreplacedRefunds(refunds).filter((one) => one.amount <= refundable)
       : [];
-  const props: DialogProps = {
-    token,
-    onClose: (done) => {
-      setDialog(undefined);
-      setNotice(done ?? '');
-      reload();
-      // The button that opened the dialog is about to disappear.
-      if (done !== undefined) heading.current?.focus();
-    },
+  const openStuck = (stuck: Stuck, action: Action = 'resolve'): void =>
+    show({ Dialog: (props) => <StuckDialog opened={stuck} action={action} {...props} /> });
+  const onClose = (done?: Result): void => {
+    show({ result: done });
+    reload();
+    // The button that opened the dialog is about to disappear.
+    if (done !== undefined) heading.current?.focus();
   };
   return (
     <article class="order">
@@ -96,63 +87,41 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           <Expiry order={order} />
         </div>
         {canChange && order.status === 'processing' && (
-          <button
-            type="button"
-            onClick={() => setDialog(<CancelDialog order={order} {...props} />)}
-          >
+          <button type="button" onClick={() => show({ Dialog: CancelDialog })}>
             Cancel order
           </button>
         )}
         {canChange && (refundable > 0 || order.returnable.length > 0) && (
-          <button
-            type="button"
-            onClick={() =>
-              setDialog(<RefundDialog order={order} refundable={refundable} {...props} />)
-            }
-          >
+          <button type="button" onClick={() => show({ Dialog: RefundDialog })}>
             {refundable > 0 ? 'Refund' : 'Return items'}
           </button>
         )}
       </div>
       <p class="notice" role="status">
-        {notice}
+        {result?.(data)}
       </p>
       <Failure text={failure && `This page may be out of date. ${failure}`} />
       {isOverdue(order) && <OverdueNotice order={order} refunds={refunds} />}
       <InstructionNotices order={order} refunds={refunds} />
       <DisputeNotice order={order} />
       <ReturnedNotices order={order} />
-      <KeptNotice
-        order={order}
-        canOperate={canOperate(tokens)}
-        onResolve={(stuck) => setDialog(<StuckDialog stuck={stuck} action="resolve" {...props} />)}
-      />
+      <KeptNotice order={order} canOperate={canOperate(tokens)} onResolve={openStuck} />
       {failed.map((refund) => (
-        <FailedRefundNotice
-          key={refund.refundId}
-          refund={refund}
-          onResolve={(stuck) =>
-            setDialog(<StuckDialog stuck={stuck} action="resolve" {...props} />)
-          }
-        />
+        <FailedRefundNotice key={refund.refundId} refund={refund} onResolve={openStuck} />
       ))}
       {allStuck.map((stuck) => (
         <StuckNotice
           key={`${stuck.path} ${stuck.name}`}
           stuck={stuck}
           canOperate={canOperate(tokens)}
-          onAction={(action) => setDialog(<StuckDialog stuck={stuck} action={action} {...props} />)}
+          onAction={(action) => openStuck(stuck, action)}
         />
       ))}
       <div class="order-body">
         <div class="stack">
           <Customer order={order}>
-            {canChange && isFinished && (
-              <button
-                type="button"
-                class="link"
-                onClick={() => setDialog(<RedactDialog orderId={orderId} {...props} />)}
-              >
+            {canChange && (
+              <button type="button" class="link" onClick={() => show({ Dialog: RedactDialog })}>
                 Erase personal data
               </button>
             )}
@@ -173,7 +142,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           )}
         />
       </div>
-      {dialog}
+      {Dialog && <Dialog token={token} details={data} read={read} onClose={onClose} />}
     </article>
   );
 }

@@ -1,16 +1,23 @@
 import { useState } from 'preact/hooks';
-import { problemText } from '../../client/errors.js';
 import { OrderSagaError } from '../../client/index.js';
-import { areSameUnits } from '../../domain/items.js';
+import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
+import { moneyStatement } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { toMajorUnits, toMinorUnits } from '../amount.js';
-import type { OrderDocument } from '../documents.js';
-import { useSessionState } from '../session-state.js';
 import { newKey, shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field } from './confirm-dialog.js';
+import type { DialogProps, Field, Result } from './confirm-dialog.js';
+import {
+  outcomeText,
+  refundableOf,
+  refundMadeBy,
+  refundName,
+  useKeptRequest,
+} from './refund-request.js';
+import type { RefundRequest } from './refund-request.js';
 import { itemCount, ReturnedItems } from './returned-items.js';
+import type { OrderDetails } from './use-order.js';
 
 /** A refund that takes longer is followed on the order's page. */
 const WAIT_SECONDS = 3;
@@ -18,48 +25,21 @@ const WAIT_SECONDS = 3;
 /** The API returns these before it reads the key, so they say nothing about an earlier attempt. */
 const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];
 
-interface RefundRequest {
-  readonly key: string;
-  readonly body: {
-    readonly amount: number;
-    readonly reason: string | undefined;
-    readonly restock: boolean;
-    /** Left out for all units, which also works without the capability `returns`. */
-    readonly items: OrderDocument['items'] | undefined;
-    readonly who: string | undefined;
-  };
-}
+/** While the outcome of a request is unknown, the dialog offers only that request again. */
+export function RefundDialog(props: DialogProps) {
+  const { token, details, onClose } = props;
+  const { orderId, currency, returnable } = details.order;
+  const refundable = refundableOf(details.order);
+  const hasAmount = refundable > 0;
+  const [kept, keep] = useKeptRequest(details);
+  const [typed, setTyped] = useState<string>();
+  const [wantsRestock, setWantsRestock] = useState(!hasAmount);
+  const [wanted, setWanted] = useState(returnable);
 
-interface RefundDialogProps extends DialogProps {
-  readonly order: OrderDocument;
-  /** What is charged and not reserved by a pending refund, in minor units. */
-  readonly refundable: number;
-}
-
-/**
- * The dialog has one idempotency key. A request without a definite response is kept, also over a reload, and the
- * dialog then offers only that request again.
- */
-export function RefundDialog({ order, refundable: current, token, onClose }: RefundDialogProps) {
-  const { orderId, currency, returnable } = order;
-  const [unsettled, keep] = useSessionState<RefundRequest | null>(
-    `order-desk-refund-${orderId}`,
-    null,
-  );
-  // The values of the moment when the dialog opened. The API checks the amount against the current ones.
-  const [{ key, body: first, refundable }] = useState({
-    key: newKey(),
-    ...unsettled,
-    refundable: current,
-  });
-  const [text, setText] = useState(toMajorUnits(first?.amount ?? refundable, currency));
-  const [isUnknown, setUnknown] = useState(unsettled !== null);
-  const [hasFailed, setFailed] = useState(false);
-  const hasAmount = (first?.amount ?? 0) + refundable > 0;
-  const [restock, setRestock] = useState(first?.restock ?? !hasAmount);
-  const [chosen, setChosen] = useState(first?.items ?? returnable);
-  const amount = amountIfValid(text, currency);
-  const subject = amount === 0 && restock ? 'return' : 'refund';
+  // The order may have less left by now than the user has entered.
+  const text = hasAmount ? (typed ?? toMajorUnits(refundable, currency)) : '0';
+  const restock = (wantsRestock || !hasAmount) && returnable.length > 0;
+  const chosen = withoutUnits(wanted, withoutUnits(wanted, returnable));
   const money = (minor: number): string => formatMoney(minor, currency);
 
   function requestOf(field: Field): RefundRequest {
@@ -71,34 +51,48 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
     if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
     if (restock && chosen.length === 0) throw new Error('Enter at least one unit to restock.');
     const items = restock && !areSameUnits(chosen, returnable) ? chosen : undefined;
-    return { key, body: { amount, reason: field('reason'), restock, items, who: field('who') } };
+    return {
+      key: newKey(),
+      body: { amount, reason: field('reason'), restock, items, who: field('who') },
+      earlier: details.refunds.map(({ refundId }) => refundId),
+    };
   }
 
-  async function send(field: Field): Promise<string> {
-    const request = unsettled ?? requestOf(field);
+  async function send(field: Field): Promise<Result> {
+    const request = kept ?? requestOf(field);
     keep(request);
-    const options = { idempotencyKey: key, waitSeconds: WAIT_SECONDS };
-    const result = await shopOf(token).orders.refund(orderId, request.body, options).catch(explain);
+    const options = { idempotencyKey: request.key, waitSeconds: WAIT_SECONDS };
+    const response = await shopOf(token)
+      .orders.refund(orderId, request.body, options)
+      .catch(settle);
     keep(null);
-    if (result?.status === 'failed') {
-      setUnknown(false);
-      // The key now replays this failure, so another attempt needs another dialog.
-      setFailed(true);
-      throw new Error(problemText(result.lastResponse));
-    }
-    const outcome = result?.status === 'succeeded' ? 'succeeded' : 'was requested';
-    return `The ${subject === 'return' ? subject : `refund of ${money(request.body.amount)}`} ${outcome}.`;
+    // A replayed response has the status of its time, so only the order says how the refund stands.
+    return ({ refunds }) =>
+      outcomeText(
+        refunds.find(({ refundId }) => refundId === response?.refundId) ??
+          refundMadeBy(request, refunds) ?? {
+            amount: request.body.amount,
+            currency,
+            status: 'pending',
+          },
+      );
   }
 
-  /** Returns only if the refund is known to be running. */
-  function explain(error: unknown): undefined {
+  /** Drops a request that the API has rejected. It returns only if the refund is known to be running. */
+  function settle(error: unknown): undefined {
     if (!(error instanceof OrderSagaError)) throw error;
-    const { problem, lastResponse, status = 0, outcomeUnknown } = error;
+    const { problem, status = 0, outcomeUnknown } = error;
     if (problem?.type === '/problems/request-in-progress') return undefined;
-    const staysUnknown = problem && NOT_ADMITTED.includes(status) ? isUnknown : outcomeUnknown;
+    const staysUnknown = problem && NOT_ADMITTED.includes(status) ? kept !== null : outcomeUnknown;
     if (!staysUnknown) keep(null);
-    setUnknown(staysUnknown);
-    throw new Error(lastResponse ? problemText(lastResponse) : 'The API cannot be reached.');
+    throw error;
+  }
+
+  function obstacleOf({ order, refunds }: OrderDetails): string | undefined {
+    const made = kept && refundMadeBy(kept, refunds);
+    if (made) return outcomeText(made);
+    if (refundableOf(order) > 0 || order.returnable.length > 0) return undefined;
+    return `Nothing is left to refund or return. The order now says: ${moneyStatement(order, refunds)}.`;
   }
 
   function discard(): void {
@@ -106,75 +100,87 @@ export function RefundDialog({ order, refundable: current, token, onClose }: Ref
     onClose();
   }
 
-  const action =
-    subject === 'return'
-      ? `Return ${itemCount(chosen)}`
-      : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
-  const confirm = isUnknown ? 'Send again' : action;
-  const offer = hasAmount
-    ? `You can refund up to ${money(refundable)}. You cannot reverse a refund.`
-    : 'This puts items back into stock and moves no money. You cannot reverse it.';
-  const unknown = `It is not known whether this ${subject} was made. Send it again: it keeps its idempotency key, so it cannot be made twice.`;
-  return (
-    <ConfirmDialog
-      title={hasAmount ? 'Refund this order' : 'Return items'}
-      confirm={hasFailed ? undefined : confirm}
-      send={send}
-      onClose={onClose}
-    >
-      <p>{isUnknown ? unknown : offer}</p>
-      <fieldset disabled={unsettled !== null || hasFailed}>
-        {hasAmount && (
-          <label>
-            Amount ({currency})
-            <input
-              required
-              inputMode="decimal"
-              autocomplete="off"
-              value={text}
-              onInput={(event) => setText(event.currentTarget.value)}
-            />
-          </label>
-        )}
-        {hasAmount && returnable.length > 0 && (
-          <label class="choice">
-            <input
-              type="checkbox"
-              checked={restock}
-              onChange={(event) => setRestock(event.currentTarget.checked)}
-            />
-            Restock items
-          </label>
-        )}
-        {restock && returnable.length > 0 && (
-          <ReturnedItems returnable={returnable} chosen={chosen} onChange={setChosen} />
-        )}
-        {restock && hasAmount && (
-          <p class="quiet">To return items without a refund, enter the amount 0.</p>
-        )}
-        <label>
-          Reason (optional)
-          <input
-            name="reason"
-            maxLength={ORDER_LIMITS.whyLength}
-            defaultValue={first?.reason ?? ''}
-            autocomplete="off"
-          />
-        </label>
-        <WhoField value={first?.who} />
-      </fieldset>
-      {isUnknown && (
+  const title = hasAmount ? 'Refund this order' : 'Return items';
+  const dialog = { ...props, title, factsOf, obstacleOf, send };
+  if (kept !== null) {
+    const { amount, restock } = kept.body;
+    return (
+      <ConfirmDialog {...dialog} confirm="Send again">
+        <p>
+          It is not known whether your {refundName(amount, currency)}
+          {restock && amount > 0 ? ' with restock' : ''} was made. Send it again: it keeps its
+          idempotency key, so it cannot be made twice.
+        </p>
         <p class="quiet">
-          If the timeline shows that you do not need to send it, you can{' '}
+          If you no longer need it, you can{' '}
           <button type="button" class="link" onClick={discard}>
             discard this request
           </button>
           .
         </p>
+      </ConfirmDialog>
+    );
+  }
+
+  const amount = amountIfValid(text, currency);
+  const confirm =
+    amount === 0 && restock
+      ? `Return ${itemCount(chosen)}`
+      : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
+  return (
+    <ConfirmDialog {...dialog} confirm={confirm}>
+      <p>
+        {hasAmount
+          ? `You can refund up to ${money(refundable)}. You cannot reverse a refund.`
+          : 'This puts items back into stock and moves no money. You cannot reverse it.'}
+      </p>
+      {hasAmount && (
+        <label>
+          Amount ({currency})
+          <input
+            required
+            inputMode="decimal"
+            autocomplete="off"
+            value={text}
+            onInput={(event) => setTyped(event.currentTarget.value)}
+          />
+        </label>
       )}
+      {hasAmount && returnable.length > 0 && (
+        <label class="choice">
+          <input
+            type="checkbox"
+            checked={restock}
+            onChange={(event) => setWantsRestock(event.currentTarget.checked)}
+          />
+          Restock items
+        </label>
+      )}
+      {restock && (
+        <ReturnedItems
+          key={unitsInWords(returnable)}
+          returnable={returnable}
+          chosen={chosen}
+          onChange={setWanted}
+        />
+      )}
+      {restock && hasAmount && (
+        <p class="quiet">To return items without a refund, enter the amount 0.</p>
+      )}
+      <label>
+        Reason (optional)
+        <input name="reason" maxLength={ORDER_LIMITS.whyLength} autocomplete="off" />
+      </label>
+      <WhoField />
     </ConfirmDialog>
   );
 }
+
+const factsOf = ({ order, refunds }: OrderDetails): unknown => [
+  refundableOf(order),
+  order.returnable,
+  refunds.length,
+];
 
 function amountIfValid(text: string, currency: string): number | undefined {
   try {

@@ -1,21 +1,49 @@
+import { useState } from 'preact/hooks';
 import { BEFORE_LIFT, BEFORE_RESOLVE, RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.js';
+import { resolvesOf } from '../../client/instructions.js';
+import { actorOf } from '../../client/order.js';
+import { refundPath } from '../../client/paths.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
+import { isHold } from '../../domain/money-statement.js';
 import type { RefundDocument } from '../../orders/documents.js';
+import type { Intervention } from '../../saga/model/index.js';
 import { shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field } from './confirm-dialog.js';
+import type { DialogProps, Field, Result } from './confirm-dialog.js';
+import { keptMoney } from './money-notices.js';
+import { stuckCompensations, stuckRefundSteps } from './stuck.js';
 import type { Action, Stuck } from './stuck.js';
+import type { OrderDetails } from './use-order.js';
 
 interface StuckDialogProps extends DialogProps {
-  readonly stuck: Stuck;
+  /** What was stuck when the dialog opened. */
+  readonly opened: Stuck;
   readonly action: Action;
 }
 
-export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps) {
+export function StuckDialog({ opened, action, ...props }: StuckDialogProps) {
+  const { token, details } = props;
+  const [knownResolve] = useState(lastResolveOf(opened, details));
+  const stuck = currentOf(opened, details) ?? opened;
   const verb = action === 'retry' ? 'Retry' : 'Resolve';
   const { isHeld, hasFailed, stoppedBy } = stuck;
   const isRetry = action === 'retry';
-  const send = async (field: Field): Promise<string> => {
+  const tookNoMoney =
+    !stuck.isKept && isHold(details.order.steps) && details.order.amountCaptured === undefined;
+
+  function factsOf(now: OrderDetails): unknown {
+    const { name, warning, stoppedBy, isHeld } = currentOf(opened, now) ?? opened;
+    return [name, warning, stoppedBy, isHeld, now.refunds.length];
+  }
+
+  function obstacleOf(now: OrderDetails): string | undefined {
+    const resolve = lastResolveOf(opened, now);
+    if (resolve !== undefined && resolve.at !== knownResolve?.at)
+      return `${actorOf(resolve)} has already resolved this: “${resolve.why}”. Ask them before you pay or change anything.`;
+    return currentOf(opened, now) ? undefined : 'This no longer needs an operator.';
+  }
+
+  const send = async (field: Field): Promise<Result> => {
     const paidOutside = !isRetry && (hasFailed || isHeld || field('way') === 'outside');
     const inAdditionTo = isRetry ? stoppedBy : undefined;
     const body = {
@@ -33,10 +61,17 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
     });
     // The API may know of a refund that this page did not show.
     const stopped = isRetry && stuck.isMoney && stillStopped(accepted, inAdditionTo);
-    return stopped || `The ${action} was requested.`;
+    return () => stopped || `The ${action} was requested.`;
   };
   return (
-    <ConfirmDialog title={`${verb}: ${stuck.name}`} confirm={verb} send={send} onClose={onClose}>
+    <ConfirmDialog
+      {...props}
+      title={`${verb}: ${stuck.name}`}
+      confirm={verb}
+      factsOf={factsOf}
+      obstacleOf={obstacleOf}
+      send={send}
+    >
       <p>{consequenceOf(stuck, action)}</p>
       {stuck.warning !== undefined && (
         <p>
@@ -53,9 +88,9 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
           autocomplete="off"
         />
       </label>
-      {!isRetry && stuck.isMoney && !hasFailed && !isHeld && <WayField />}
+      {!isRetry && stuck.isMoney && !hasFailed && !isHeld && !tookNoMoney && <WayField />}
       {isRetry && stoppedBy && (
-        <label class="choice">
+        <label key={stoppedBy.join()} class="choice">
           <input type="checkbox" required />
           The customer is owed this refund in addition to {stoppedBy.join(', ')}
         </label>
@@ -63,6 +98,27 @@ export function StuckDialog({ stuck, action, token, onClose }: StuckDialogProps)
       <WhoField />
     </ConfirmDialog>
   );
+}
+
+/** @returns undefined if it no longer needs an operator. */
+function currentOf(opened: Stuck, { order, refunds }: OrderDetails): Stuck | undefined {
+  const all = [
+    ...stuckCompensations(order, refunds),
+    ...refunds.flatMap((refund) => stuckRefundSteps(refund, order)),
+    ...keptMoney(order),
+  ];
+  if (opened.hasFailed) return opened;
+  return all.find(({ path, step }) => path === opened.path && step === opened.step);
+}
+
+/** A resolve that holds the call counts too. */
+function lastResolveOf(
+  { path, step: name }: Stuck,
+  { order, refunds }: OrderDetails,
+): Pick<Intervention, 'who' | 'operator' | 'why' | 'at'> | undefined {
+  const refund = refunds.find(({ refundId }) => refundPath(order.orderId, refundId) === path);
+  const step = (refund ?? order).steps.find((one) => one.name === name);
+  return step && (step.hold ?? resolvesOf(step).at(-1));
 }
 
 /** It has no default, because either way can be the wrong one. */

@@ -1,4 +1,6 @@
+import { useState } from 'preact/hooks';
 import { orderPath } from '../../client/paths.js';
+import type { CallOptions } from '../../client/types.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.js';
 import { shopOf } from '../shop.js';
@@ -13,6 +15,13 @@ export interface OrderDetails {
   readonly order: OrderDocument;
   readonly refunds: readonly RefundDocument[];
   readonly deliveries: readonly DeliveryDocument[];
+  /** When the read began, by `performance.now`. */
+  readonly readAt: number;
+}
+
+interface FollowedOrder extends Polled<OrderDetails> {
+  /** Reads the order now, and shows the result too. */
+  readonly read: () => Promise<OrderDetails>;
 }
 
 const isBusy = ({ order, refunds, deliveries }: OrderDetails): boolean =>
@@ -21,20 +30,29 @@ const isBusy = ({ order, refunds, deliveries }: OrderDetails): boolean =>
   deliveries.some(({ status, nextAttemptAt }) => status === 'pending' && nextAttemptAt === null);
 
 /** Keeps an order current. Its event stream ends when the order does, so refunds and deliveries are polled. */
-export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
+export function useOrder(orderId: string, token: string): FollowedOrder {
   const shop = shopOf(token);
+  const [lastRead, setLastRead] = useState<OrderDetails>();
+
+  async function load(options: CallOptions = {}): Promise<OrderDetails> {
+    const readAt = performance.now();
+    const [order, refunds, { deliveries }] = await Promise.all([
+      shop.orders.get(orderId, options),
+      shop.refunds.list(orderId, options),
+      shop.request<Pick<OrderDetails, 'deliveries'>>(`${orderPath(orderId)}/deliveries`, options),
+    ]);
+    return { order, refunds, deliveries, readAt };
+  }
+
+  async function read(): Promise<OrderDetails> {
+    const details = await load();
+    setLastRead(details);
+    return details;
+  }
+
   const polled = usePolled<OrderDetails>(
     `${token} ${orderId}`,
-    async (signal) => {
-      const [order, refunds, { deliveries }] = await Promise.all([
-        shop.orders.get(orderId, { signal }),
-        shop.refunds.list(orderId, { signal }),
-        shop.request<Pick<OrderDetails, 'deliveries'>>(`${orderPath(orderId)}/deliveries`, {
-          signal,
-        }),
-      ]);
-      return { order, refunds, deliveries };
-    },
+    (signal) => load({ signal }),
     (details) => (details !== undefined && isBusy(details) ? PENDING_REFRESH_MS : REFRESH_MS),
   );
 
@@ -49,5 +67,6 @@ export function useOrder(orderId: string, token: string): Polled<OrderDetails> {
     },
     [orderId, token, isOpen],
   );
-  return polled;
+  const isReadNewer = lastRead && polled.data && lastRead.readAt > polled.data.readAt;
+  return { ...polled, data: isReadNewer ? lastRead : polled.data, read };
 }

@@ -1,0 +1,82 @@
+/** A refund that the console requests, and what has come of it. */
+import { useEffect, useState } from 'preact/hooks';
+import { rulesOutRefunds } from '../../domain/dispute.js';
+import { formatMoney } from '../../domain/money.js';
+import type { OrderDocument, RefundDocument } from '../documents.js';
+import { useSessionState } from '../session-state.js';
+import type { OrderDetails } from './use-order.js';
+
+export interface RefundRequest {
+  readonly key: string;
+  readonly body: {
+    readonly amount: number;
+    readonly reason: string | undefined;
+    readonly restock: boolean;
+    /** Left out for all units, which also works without the capability `returns`. */
+    readonly items: OrderDocument['items'] | undefined;
+    readonly who: string | undefined;
+  };
+  /** The IDs of the refunds that the order had before. Some stored requests lack them. */
+  readonly earlier?: readonly string[];
+}
+
+/** What is charged and not reserved by a pending refund, in minor units. */
+export function refundableOf(order: OrderDocument): number {
+  const { status, amount, amountRefunded, amountPending = 0, amountKept = 0, dispute } = order;
+  const remainder = status === 'confirmed' ? amount - amountRefunded - amountPending : amountKept;
+  return rulesOutRefunds(dispute) ? 0 : Math.max(remainder, 0);
+}
+
+/** The refund that a request has made. A refund does not show its key, so this looks for a new one with the same fields. */
+export const refundMadeBy = (
+  { body, earlier }: RefundRequest,
+  refunds: readonly RefundDocument[],
+): RefundDocument | undefined =>
+  refunds.find(
+    ({ refundId, origin, amount, restock, reason, who }) =>
+      earlier?.includes(refundId) === false &&
+      origin === 'api' &&
+      amount === body.amount &&
+      restock === body.restock &&
+      reason === (body.reason ?? null) &&
+      who === (body.who ?? null),
+  );
+
+/** The dialog's request that has no definite response. Later dialogs get it too, also after a reload, until the order shows its refund. */
+export function useKeptRequest({
+  order,
+  refunds,
+}: OrderDetails): readonly [RefundRequest | null, (request: RefundRequest | null) => void] {
+  const [stored, store] = useSessionState<RefundRequest | null>(
+    `order-desk-refund-${order.orderId}`,
+    null,
+  );
+  const isShown = stored !== null && refundMadeBy(stored, refunds) !== undefined;
+  const [kept, setKept] = useState(isShown ? null : stored);
+  useEffect(() => {
+    if (isShown) store(null);
+  }, [isShown]);
+  return [
+    kept,
+    (request) => {
+      store(request);
+      setKept(request);
+    },
+  ];
+}
+
+export const refundName = (amount: number, currency: string): string =>
+  amount === 0 ? 'return' : `refund of ${formatMoney(amount, currency)}`;
+
+const OUTCOMES: Readonly<Record<RefundDocument['status'], string>> = {
+  pending: 'was requested.',
+  succeeded: 'succeeded.',
+  failed: 'has failed. The customer did not get this money.',
+};
+
+export const outcomeText = ({
+  amount,
+  currency,
+  status,
+}: Pick<RefundDocument, 'amount' | 'currency' | 'status'>): string =>
+  `The ${refundName(amount, currency)} ${OUTCOMES[status]}`;
