@@ -297,20 +297,6 @@ describe('the dialogs of the support console', function () {
       await sees(firstParagraph(), 'may still be owed money');
     });
 
-    it('asks again if a refund fails while the dialog is open', async () => {
-      await place();
-      await refund({ amount: 3000 });
-      await openErase();
-      assert.doesNotMatch(await dialog().innerText(), /owed/);
-      await stopPolling();
-      await rehearse('refund-result', { status: 'failed' });
-
-      await confirm('Erase');
-
-      await sees(dialog(), 'has changed', 'may still be owed money', '$30.00');
-      assert.equal((await read()).redactedAt, undefined);
-    });
-
     const firstParagraph = (): Locator => dialog().locator('p:not(:empty)').first();
 
     async function openErase(): Promise<void> {

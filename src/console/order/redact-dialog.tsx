@@ -2,10 +2,12 @@ import { isFinal } from '../../saga/model/index.js';
 import { shopOf } from '../shop.js';
 import { ConfirmDialog } from './confirm-dialog.js';
 import type { DialogProps, Result } from './confirm-dialog.js';
+import { moneyOwed } from './money-owed.js';
 import type { OrderDetails } from './use-order.js';
 
 export function RedactDialog(props: DialogProps) {
   const { token, details } = props;
+  const owed = moneyOwed(details);
   const send = async (): Promise<Result> => {
     await shopOf(token).request(`/orders/${details.order.orderId}/redact`, { method: 'POST' });
     return () => 'The personal data of this order was erased.';
@@ -15,9 +17,21 @@ export function RedactDialog(props: DialogProps) {
       {...props}
       title="Erase personal data?"
       confirm="Erase"
+      factsOf={moneyOwed}
       obstacleOf={obstacleOf}
       send={send}
     >
+      {owed.length > 0 && (
+        <div class="card stuck">
+          <p>
+            <strong>The customer may still be owed money.</strong> Once you erase, the order no
+            longer says whom to pay.
+          </p>
+          {owed.map((text, index) => (
+            <p key={index}>{text}</p>
+          ))}
+        </div>
+      )}
       <p>
         This erases the user, reference, metadata and notes of this order, its refunds and its
         webhook events. Amounts, items and the customer’s other orders stay. You cannot reverse
