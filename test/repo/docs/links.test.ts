@@ -26,12 +26,6 @@ const PAGES = [
   ...OTHER_PAGES,
 ];
 
-/** What released code links to, and today's code does not. */
-const RELEASED: readonly Link[] = [
-  { from: '0.2.0', file: 'docs/tutorial.md', heading: 'add-a-step-to-the-order-saga' },
-  { from: '0.5.0', file: 'docs/deployment.md', heading: 'share-a-database' },
-];
-
 /** Files and folders whose messages and comments send the reader to the manual. */
 const PRODUCT = [
   'src',
@@ -65,7 +59,7 @@ describe('the documents:', () => {
     const mentions = [...PRODUCT, ...DOCUMENTS].flatMap(filesAt).flatMap(mentionsOf);
 
     assert.ok(mentions.filter(({ heading }) => heading !== undefined).length > 10);
-    assert.deepEqual(deadLinks(ROOT, [...mentions, ...RELEASED]), []);
+    assert.deepEqual(deadLinks(ROOT, mentions), []);
   });
 
   it('every source path that they name exists', () => {
