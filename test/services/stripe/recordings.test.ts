@@ -1,3 +1,19 @@
+/**
+ * Open-source projects' recordings of Stripe confirm these behaviours:
+ *
+ * - A create moves no money, and a confirm pays, holds or declines.
+ * - A cancelled payment cannot be paid, and a paid one cannot be cancelled.
+ * - 3-D Secure and Alipay redirects, holds, and partial captures.
+ * - Refunds cannot exceed the charge, and a dispute rules them out.
+ *
+ * No recording has these, so the adapter and the fake follow Stripe's documentation:
+ *
+ * - A repeated create or refund is made once, and a 500 is stored under its key.
+ * - A second confirm is rejected, and a race between a confirm and a cancel has one winner.
+ * - ConfirmationTokens, payment method types other than `card` in a request, and the units of ISK, MGA and KWD.
+ * - Pending and failed refunds, inquiries, prevented disputes, and lists of payments and events.
+ * - Restricted keys, and account faults other than 401 and 403.
+ */
 import assert from 'node:assert/strict';
 import { startFakeStripe } from '../../support/fake-stripe/server.js';
 import type { FakeStripe } from '../../support/fake-stripe/server.js';
