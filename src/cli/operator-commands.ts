@@ -1,7 +1,7 @@
-import { Argument, InvalidArgumentError, Option } from 'commander';
+import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
 import { BEFORE_RESOLVE } from '../client/advice.js';
-import { STEP_WITH_COMPENSATION, STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
+import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
 import type { StepName } from '../workflows/order-saga.js';
 import { addAuditCommand } from './audit/command.js';
 import { withJson } from './command.js';
@@ -16,7 +16,10 @@ import {
   paidOutsideOption,
 } from './orders/refund-commands.js';
 import type { OperatorAction } from './orders/shop.js';
+import { stepParser } from './step-argument.js';
 import { addStockCommands } from './stock/command.js';
+
+const parseStep = stepParser(STEPS_WITH_COMPENSATION);
 
 /** Adds the commands for operators, which reach the orders of all tenants. */
 export function addOperatorCommands(
@@ -52,12 +55,13 @@ ${EXIT_CODES_HELP}`,
 
   withJson(program.command('doctor'))
     .description(
-      'Check the servers, schema, worker, schedules, clocks, Stripe, orders and refunds, and say what to do.',
+      'Check the servers, disks, schema, workers, schedules, clocks, Stripe, orders and refunds, and say what to do.',
     )
     .addHelpText(
       'after',
       `
-Changes nothing. Takes the same variables as explain, and TASK_QUEUE, IDEMPOTENCY_TTL_SECONDS, ORDER_CHECKS,
+Changes nothing: its test write to each database is rolled back.
+Takes the same variables as explain, and TASK_QUEUE, IDEMPOTENCY_TTL_SECONDS, ORDER_CHECKS,
 ORDER_STEPS and ORDER_STEP_WAIT_SECONDS, as the worker has them.
 It also takes PAYMENT_PROVIDER, PAYMENT_CAPABILITIES and PAYMENT_CAPTURE, as the API has them.
 To find overdue orders it needs the API's STEP_TIMEOUT_MS, STEP_DEADLINE_MS, ATTENTION_AFTER_SECONDS and
@@ -131,10 +135,4 @@ Example:
     );
 
   addStuckRefundCommands(ops, run);
-}
-
-/** Replaces commander's check of the choices, because `custom#NAME` stands for any name. */
-function parseStep(step: string): StepName {
-  if (STEP_WITH_COMPENSATION.test(step)) return step;
-  throw new InvalidArgumentError(`Allowed choices are ${STEPS_WITH_COMPENSATION.join(', ')}.`);
 }

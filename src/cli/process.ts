@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs';
+import { isatty } from 'node:tty';
 import { outputStats } from '../platform/standard-output.js';
 import { processEnvironment } from '../platform/config.js';
 import type { Environment } from '../platform/config.js';
@@ -23,6 +24,7 @@ export async function runCli(args: readonly string[]): Promise<void> {
   const exitCode = await runCommandLine(args, {
     env,
     ...guardedStreams(),
+    keyboard: isatty(0) ? () => process.stdin : undefined,
     interrupted: interrupted.signal,
     removeHandlers: () => {
       for (const signal of SIGNALS) process.off(signal, interrupt);

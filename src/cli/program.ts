@@ -1,5 +1,6 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { VERSION } from '../platform/version.js';
+import { ALL_STEPS } from '../workflows/order-saga.js';
 import { collectItems, collectMetadata, minorUnits } from './arguments.js';
 import { operatorOption, withJson, withKey } from './command.js';
 import type { Runners } from './command.js';
@@ -13,6 +14,7 @@ import { addRefundCommands } from './orders/refund-commands.js';
 import { submit } from './orders/submit.js';
 import type { Submission } from './orders/submit.js';
 import { addStandaloneCommands } from './standalone-commands.js';
+import { stepParser } from './step-argument.js';
 
 const SERVERS_HELP = `
 Set ORDER_SAGA_URL to the API's address, ORDER_SAGA_TOKEN to a tenant token, and for operator commands
@@ -102,13 +104,30 @@ ${EXIT_CODES_HELP}`,
     );
 
   withJson(program.command('cancel'))
-    .argument('<order>', 'an order id, ORD-…')
+    .argument('[order]', 'an order id, ORD-…')
     .description(
       'Cancel an open order and compensate its steps. For a confirmed order, use refund.',
     )
     .addOption(operatorOption())
     .option('--who <name>', 'stored with the order')
-    .action((order: string, options: CancelOptions) =>
+    .addOption(
+      new Option('--all <step>', 'cancel every open order whose call of this step is failing')
+        .choices(ALL_STEPS)
+        .argParser(stepParser(ALL_STEPS)),
+    )
+    .option('-y, --yes', 'with --all: do not ask; required without a terminal')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  npx order-saga cancel ORD-0190…
+  npx order-saga cancel --all payment --who ada
+
+--all uses an operator’s token, and reaches all tenants. It shows the number of orders, and asks first.
+A 429, a wait for the customer and a review are no failures. It does not wait for the orders to end.
+It exits with 3 if an order was confirmed first. After ctrl-c, run the same command for the rest.`,
+    )
+    .action((order: string | undefined, options: CancelOptions) =>
       run(options, (context) => cancel(context, order, options)),
     );
 

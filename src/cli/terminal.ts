@@ -1,3 +1,4 @@
+import { createInterface } from 'node:readline';
 import { styleText } from 'node:util';
 
 export type Style = Parameters<typeof styleText>[0];
@@ -12,6 +13,8 @@ export interface Terminal {
   /** A line of progress or advice, on standard error. */
   readonly note: (line: string) => void;
   readonly paint: (style: Style, text: string) => string;
+  /** Asks a question, which only "y" or "yes" confirms. Undefined if nobody can be asked. */
+  readonly confirm?: (question: string, signal: AbortSignal) => Promise<boolean>;
 }
 
 /** A stream that may be a TTY. */
@@ -24,9 +27,11 @@ interface Stream {
 export interface Streams {
   readonly stdout: Stream;
   readonly stderr: Stream;
+  /** Opens standard input. Undefined unless that is a TTY. */
+  readonly keyboard?: (() => NodeJS.ReadableStream) | undefined;
 }
 
-export function createTerminal({ stdout, stderr }: Streams, json: boolean): Terminal {
+export function createTerminal({ stdout, stderr, keyboard }: Streams, json: boolean): Terminal {
   const isColoured = !json && hasColours(stdout);
   return {
     json,
@@ -36,7 +41,25 @@ export function createTerminal({ stdout, stderr }: Streams, json: boolean): Term
     note: (line) =>
       void stderr.write(`${printable(hasColours(stderr) ? painted('dim', line) : line)}\n`),
     paint: (style, text) => (isColoured ? painted(style, text) : text),
+    ...(keyboard &&
+      stderr.isTTY && {
+        confirm: (question, signal) => {
+          stderr.write(`${question} [y/N] `);
+          return readsYes(keyboard(), signal);
+        },
+      }),
   };
+}
+
+/** The end of the input and an abort count as no. */
+async function readsYes(input: NodeJS.ReadableStream, signal: AbortSignal): Promise<boolean> {
+  const lines = createInterface({ input, signal });
+  try {
+    for await (const line of lines) return /^y(?:es)?$/i.test(line.trim());
+    return false;
+  } finally {
+    lines.close();
+  }
 }
 
 /** The caller has checked its stream. Node's own check would always use standard output. */

@@ -6,14 +6,17 @@ import type { StepRecord } from '../saga/model/index.js';
 import type { SagaRow } from '../saga/postgres/index.js';
 import { orderSaga } from '../workflows/order-saga.js';
 
+/** What a row says about its steps. */
+export type NotedRow = Pick<SagaRow, 'id' | 'status' | 'plan' | 'steps' | 'stepNotes'>;
+
 /** The stored steps. If the row has none yet, the planned steps that this build knows. */
-export function stepsOf({ id, plan, steps }: SagaRow): readonly StepRecord[] {
+export function stepsOf({ id, plan, steps }: NotedRow): readonly StepRecord[] {
   const known = plan.filter((name) => declaredNameOf(name) in orderSaga.steps);
   return steps ?? pendingSteps(orderSaga, id, known);
 }
 
 /** The steps with what workers have noted since. */
-export const notedStepsOf = (row: SagaRow): readonly StepRecord[] => withNotes(stepsOf(row), row);
+export const notedStepsOf = (row: NotedRow): readonly StepRecord[] => withNotes(stepsOf(row), row);
 
 /** What the services have reported. The activities check the types. */
 export interface Details {

@@ -17,6 +17,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
+import { AT_LIMIT } from '../domain/failing-calls.js';
 import { FAILURES } from '../domain/failures.js';
 import type { Service } from '../platform/config.js';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
@@ -157,7 +158,7 @@ const delayAfter = ({ retryAfterMs }: ServiceResponse): number =>
 
 const messageOf = ({ label }: Call, response: ServiceResponse | undefined): string =>
   response === undefined
-    ? `${label} was not called yet, because the service is at its limit`
+    ? `${label} was not called yet, ${AT_LIMIT}`
     : `${label} returned ${summaryOf(response)}`;
 
 function retried(attempt: StepAttempt, message: string, retryAfterMs = NaN): Error {

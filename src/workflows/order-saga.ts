@@ -113,15 +113,18 @@ export function hasCompensation(name: string): boolean {
   return step === undefined || step.compensate !== undefined;
 }
 
-/** The names of the steps that have a compensation, as people read them, such as `payment` and `custom#NAME`. */
-export const STEPS_WITH_COMPENSATION = Object.keys(orderSaga.steps)
-  .filter(hasCompensation)
-  .map((name) => (STEP_NAMES.includes(name) ? name : `${name}#NAME`));
-
-/** Matches those names. Only an order's plan says which of them it has. */
-export const STEP_WITH_COMPENSATION = new RegExp(
-  `^(?:${STEPS_WITH_COMPENSATION.join('|').replaceAll('#NAME', '#[!-~]+')})$`,
+/** The names of the steps as people read them, such as `payment` and `custom#NAME`. */
+export const ALL_STEPS = Object.keys(orderSaga.steps).map((name) =>
+  STEP_NAMES.includes(name) ? name : `${name}#NAME`,
 );
+
+export const STEPS_WITH_COMPENSATION = ALL_STEPS.filter(hasCompensation);
+
+/** Matches such names. Only an order's plan says which of them it has. */
+export const patternOfSteps = (steps: readonly string[]): RegExp =>
+  new RegExp(`^(?:${steps.join('|').replaceAll('#NAME', '#[!-~]+')})$`);
+
+export const STEP_WITH_COMPENSATION = patternOfSteps(STEPS_WITH_COMPENSATION);
 
 /** The idempotency key of an order's step. */
 export const keyOf = (orderId: string, step: StepName): string =>

@@ -10,6 +10,8 @@ export interface CommandResult {
 export interface Terminal {
   /** Whether the streams are a TTY with colours. Undefined for a pipe. */
   readonly hasColors?: boolean;
+  /** Standard input, if it is a TTY. It is opened when the command asks a question. */
+  readonly keyboard?: () => NodeJS.ReadableStream;
   /** Ctrl-c. */
   readonly interrupted?: AbortSignal;
   /** Called for each write to standard output. */
@@ -20,7 +22,7 @@ export interface Terminal {
 export async function command(
   env: Environment,
   args: readonly string[],
-  { hasColors, interrupted, onOut }: Terminal = {},
+  { hasColors, keyboard, interrupted, onOut }: Terminal = {},
 ): Promise<CommandResult> {
   // Mocha loads static imports with `require`, but the CLI loads some commands with `import()`. Mixing the two would
   // load the error classes twice, and break `instanceof`.
@@ -38,6 +40,7 @@ export async function command(
       },
     },
     stderr: { ...tty, write: (text) => (err += text) },
+    keyboard,
     interrupted: interrupted ?? new AbortController().signal,
     removeHandlers: () => undefined,
   });

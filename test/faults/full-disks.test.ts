@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { chmod, rm } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
+import { spaceChecks } from '../../src/cli/doctor/postgres-checks.js';
+import { parseConfig } from '../../src/platform/config.js';
 import { temporaryFolder } from '../support/cleanup.js';
 import { ended } from '../support/money.js';
 import { until } from '../support/until.js';
@@ -36,6 +38,18 @@ describe('faults: a disk is full', () => {
     await rig.stop();
     await Promise.all([payment.remove(), temporal.remove()]);
     await rm(folder, { recursive: true, force: true });
+  });
+
+  it('fails the check of doctor until there is space again', async () => {
+    const config = parseConfig({ PAYMENT_DATABASE_URL: payment.server.url() });
+
+    await payment.fill();
+    const [full] = await Promise.all(spaceChecks(config));
+    await payment.free();
+    const [freed] = await Promise.all(spaceChecks(config));
+
+    assert.deepEqual([full?.state, freed?.state], ['fail', 'ok']);
+    assert.match(full!.detail, /a write that needs new space fails: .*could not extend file/);
   });
 
   it('confirms no unpaid order while the payment ledger’s disk is full, and recovers', async () => {

@@ -2,7 +2,7 @@ import type { AttentionCount } from '../../orders/store/orders.js';
 import type { Config } from '../../platform/config.js';
 import { check, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
-import { readOrders } from './orders-database.js';
+import { NO_DATABASE, readOrders } from './orders-database.js';
 
 /** This threshold is the same as in the alert PaymentSweepBehind. */
 const MAX_FEED_LAG_SECONDS = 900;
@@ -21,9 +21,7 @@ export function attentionChecks(config: Config): readonly Promise<Check>[] {
       : readOrders(config, (reader) => reader.countByAttention());
   const checks = Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, resultOf]) =>
     check(name, 'See "schema of orders".', async () =>
-      counts === undefined
-        ? warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.')
-        : resultOf(await counts),
+      counts === undefined ? NO_DATABASE : resultOf(await counts),
     ),
   );
   if (databaseUrl === undefined || !config.payments.capabilities.includes('changes')) return checks;

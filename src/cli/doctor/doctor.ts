@@ -12,12 +12,14 @@ import { unnamedServers } from '../unnamed-servers.js';
 import { USES } from '../used-settings.js';
 import { httpChecks } from './api-checks.js';
 import { attentionChecks } from './attention-checks.js';
+import { callChecks } from './call-checks.js';
 import { fail, warn } from './check.js';
 import type { Check } from './check.js';
 import { inventoryCheck } from './inventory-checks.js';
 import { ledgerChecks } from './ledger-checks.js';
 import { paymentChecks, readProvider } from './payment-checks.js';
-import { encodingChecks, postgresChecks } from './postgres-checks.js';
+import { encodingChecks, postgresChecks, spaceChecks } from './postgres-checks.js';
+import { queueChecks } from './queue-checks.js';
 import { shopStepChecks } from './shop-step-checks.js';
 import { temporalChecks } from './temporal-checks.js';
 import { unpaidResolveChecks } from './unpaid-resolves.js';
@@ -50,10 +52,13 @@ export async function doctor(
       ledgerChecks(config, provider),
       ...postgresChecks(config),
       encodingChecks(config),
+      ...spaceChecks(config),
+      callChecks(config),
       ...attentionChecks(config),
       unpaidResolveChecks(config),
       shopStepChecks(config),
       ...temporalChecks(client, namespace, config),
+      queueChecks(client, config),
     ]);
     return report(terminal, [
       ...envFileWarnings.map(envFileCheck),

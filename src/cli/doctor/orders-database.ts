@@ -5,6 +5,9 @@ import { limitsOf } from '../../platform/config.js';
 import type { Config } from '../../platform/config.js';
 import { commandPool } from '../../platform/postgres/pool.js';
 import { TIMEOUT_MS } from './api-checks.js';
+import { warn } from './check.js';
+
+export const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
 /** Reads the orders database through a pool that ends afterwards. @throws Error if DATABASE_URL is not set. */
 export async function readOrders<T>(

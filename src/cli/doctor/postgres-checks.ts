@@ -10,7 +10,9 @@ import { queryOf } from '../../webhooks/queue.js';
 import { skewResult, skewOf } from './api-checks.js';
 import { check, fail, ok, warn } from './check.js';
 import type { Check, Result } from './check.js';
+import { NO_DATABASE } from './orders-database.js';
 import { versionResult } from './versions.js';
+import { probeWrite } from './write-probe.js';
 
 const TIMEOUT_MS = 5_000;
 
@@ -18,8 +20,6 @@ const TIMEOUT_MS = 5_000;
 const MAX_SKEW_MS = 1_000;
 
 const MAX_NAMED_ENDPOINTS = 5;
-
-const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 
 /** Checks the schema of each configured database, the version and the clock of Postgres, and the webhook endpoints. */
 export function postgresChecks(config: Config): readonly Promise<Check>[] {
@@ -59,6 +59,14 @@ export async function encodingChecks(config: Config): Promise<readonly Check[]> 
   );
   return (await Promise.all(checks)).filter(({ state }) => state === 'warn');
 }
+
+/** Checks that each configured database has room to grow. */
+export const spaceChecks = (config: Config): readonly Promise<Check>[] =>
+  databasesOf(config).flatMap(([name, url]) =>
+    url === undefined
+      ? []
+      : check(`space for ${name}`, `See "schema of ${name}".`, () => withClient(url, probeWrite)),
+  );
 
 const databasesOf = (config: Config): readonly (readonly [DatabaseName, string | undefined])[] => [
   ['orders', config.databaseUrl],

@@ -1,7 +1,12 @@
 import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleExecutionResult } from '@temporalio/client';
 import type { Config } from '../../platform/config.js';
-import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
+import {
+  isRecent,
+  noneIsCurrent,
+  POLLER_AGE_MS,
+  pollersOf,
+} from '../../platform/temporal/pollers.js';
 import { retentionCommand } from '../../platform/temporal/retention.js';
 import {
   missingSearchAttributes,
@@ -50,7 +55,7 @@ export function temporalChecks(
     }),
     check('worker', UNREACHABLE, async () => {
       const pollers = await withTimeout(() => pollersOf(client, namespace, taskQueue));
-      const recent = pollers.filter(({ polledAtMs }) => Date.now() - polledAtMs <= POLLER_AGE_MS);
+      const recent = pollers.filter(isRecent);
       const given = recent.filter(({ getsNewOrders }) => getsNewOrders);
       if (given.length > 0)
         return ok(`${given.length} polled ${taskQueue} within ${POLLER_AGE_MS / 1_000} s`);

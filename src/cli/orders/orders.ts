@@ -4,9 +4,11 @@ import { changes, timeOf } from '../../client/order.js';
 import { isPaymentPending } from '../../orders/steps.js';
 import { isFinal } from '../../saga/model/index.js';
 import type { Context } from '../command.js';
-import { CommandFailure, EXIT } from '../exit-codes.js';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
 import type { ExitCode } from '../exit-codes.js';
 import { plain } from '../terminal.js';
+import { cancelAll } from './cancel-all.js';
+import type { CancelAllOptions } from './cancel-all.js';
 import { stuckCompensationHints } from './order-hints.js';
 import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.js';
 import { retryRefundHints } from './refund-text.js';
@@ -90,18 +92,22 @@ export async function watch(
   }
 }
 
-export interface CancelOptions extends AsOperator {
-  readonly who?: string;
+export interface CancelOptions extends AsOperator, CancelAllOptions {
+  /** Cancels all orders whose call of this step is failing. */
+  readonly all?: string;
 }
 
-/** `cancel`: requests the cancellation of an order. */
+/** `cancel`: requests the cancellation of an order, or of all that fail at a step. */
 export async function cancel(
   context: Context,
-  orderId: string,
+  orderId: string | undefined,
   options: CancelOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
-  const { who, operator } = options;
+  const { who, operator, all } = options;
+  if (all !== undefined && orderId === undefined) return cancelAll(context, all, options);
+  if (all !== undefined || orderId === undefined)
+    throw usageError('Name an order, or --all and a step.', 'See: order-saga cancel --help');
   const api = await apiFor(context, callerOf(options));
   const response = await ask(api, (shop, limits) =>
     shop.orders.cancel(orderId, { ...limits, who }),

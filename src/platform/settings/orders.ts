@@ -71,7 +71,10 @@ export const COMMAND_LINE = {
 export const ORDERS = {
   taskQueue: setting('TASK_QUEUE', text('orders'), {
     usedBy: API_AND_WORKER,
-    description: 'The Temporal task queue of the workers.',
+    description: [
+      'The Temporal task queue of the workers.',
+      'After a change, keep a worker on the old queue until `doctor` finds no open work there.',
+    ],
   }),
   encryptionKeys: setting('PAYLOAD_ENCRYPTION_KEYS', encryptionKeys, {
     usedBy: API_AND_WORKER,

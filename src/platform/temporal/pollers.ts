@@ -14,6 +14,9 @@ export interface Poller {
   readonly getsNewOrders: boolean;
 }
 
+export const isRecent = ({ polledAtMs }: Poller): boolean =>
+  Date.now() - polledAtMs <= POLLER_AGE_MS;
+
 /** Lists the workers that have recently polled a task queue for workflow tasks. */
 export async function pollersOf(
   client: Client,

@@ -1,7 +1,7 @@
 /** What a worker notes about an attempt, in the fields of a step's record. */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { detailsOf, errorText, findStep, isPending } from '../common/index.js';
+import { detailsOf, errorText, findStep, isPending, SAGA_FAILURES } from '../common/index.js';
 import type { SagaDefinition, StepContext, StepRecord, StepResult } from '../common/index.js';
 
 type Note = Partial<StepRecord>;
@@ -27,10 +27,19 @@ export function noteOfResult(
     : { compensationState: 'done', compensationEndedAt: at, ...(details && { details }) };
 }
 
-/** Returns a note only for an error that is retried. The workflow stores the others. */
-export function noteOfError({ direction }: StepContext, error: unknown): Note | undefined {
-  if (!(error instanceof ApplicationFailure) || error.nonRetryable) return undefined;
-  if (error.category === 'BENIGN') return undefined;
+/**
+ * Returns a note only for an error that is retried. The workflow stores the others. A move to an overflow queue is noted
+ * only after an earlier attempt, whose error would otherwise stay although the call now waits for its turn.
+ */
+export function noteOfError(
+  { direction, earlierAttempts = 0 }: StepContext,
+  error: unknown,
+): Note | undefined {
+  if (!(error instanceof ApplicationFailure)) return undefined;
+  const isRetried = !error.nonRetryable && error.category !== 'BENIGN';
+  const isLimitedRetry =
+    error.type === SAGA_FAILURES.stepLimited && activityInfo().attempt + earlierAttempts > 1;
+  if (!isRetried && !isLimitedRetry) return undefined;
   const text = errorText(error.message);
   return direction === 'forward' ? { lastError: text } : { compensationLastError: text };
 }

@@ -1,0 +1,11 @@
+import { InvalidArgumentError } from 'commander';
+import { patternOfSteps } from '../workflows/order-saga.js';
+import type { StepName } from '../workflows/order-saga.js';
+
+/** Replaces commander's check of the choices, because `custom#NAME` stands for any name. */
+export const stepParser =
+  (choices: readonly string[]) =>
+  (step: string): StepName => {
+    if (patternOfSteps(choices).test(step)) return step;
+    throw new InvalidArgumentError(`Allowed choices are ${choices.join(', ')}.`);
+  };

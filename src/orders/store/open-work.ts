@@ -1,0 +1,41 @@
+/** What `doctor` reads of the open orders of all tenants. */
+import type pg from 'pg';
+import { failingCallsOf } from '../../domain/failing-calls.js';
+import type { FailingCall } from '../../domain/failing-calls.js';
+import { notedStepsOf } from '../steps.js';
+import type { NotedRow } from '../steps.js';
+import { isOpen } from './attention.js';
+import { PLAN } from './plan.js';
+
+const WITH_NOTED_ERROR = `
+  select order_id as id, status, ${PLAN} as plan, steps, step_notes as "stepNotes" from orders o
+  where ${isOpen('o')} and step_notes @? '$.* ? (exists(@.lastError) || exists(@.compensationLastError))'
+  order by created_at`;
+
+const WITH_OPEN_WORK = `
+  select given.id from unnest($1::text[]) as given (id)
+  where exists (select from orders o where o.order_id = given.id and ${isOpen('o')})
+    or exists (select from order_refunds r where r.order_id = given.id and ${isOpen('r')})
+    or exists (select from webhook_events v join webhook_deliveries d using (event_id)
+      where v.order_id = given.id and d.status = 'pending')`;
+
+export interface FailingOrder extends FailingCall {
+  readonly orderId: string;
+}
+
+/** Each failing call, oldest order first. */
+export async function readFailingCalls(pool: pg.Pool): Promise<readonly FailingOrder[]> {
+  const { rows } = await pool.query<NotedRow>(WITH_NOTED_ERROR);
+  return rows.flatMap((row) =>
+    failingCallsOf(row.status, notedStepsOf(row)).map((call) => ({ ...call, orderId: row.id })),
+  );
+}
+
+/** Those of the orders that are open, or have an open refund or a pending webhook delivery. */
+export async function withOpenWork(
+  pool: pg.Pool,
+  orderIds: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const { rows } = await pool.query<{ id: string }>(WITH_OPEN_WORK, [orderIds]);
+  return new Set(rows.map(({ id }) => id));
+}
