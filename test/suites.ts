@@ -183,6 +183,7 @@ const SUITES = {
       'client/behind-proxy',
       'e2e/managed-servers',
       'console/console',
+      'console/money',
       'console/reviews',
       'console/support-work',
       'console/behind-proxy',

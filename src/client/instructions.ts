@@ -76,20 +76,28 @@ export function compensationInstruction(step: StepDocument, facts: OrderFacts): 
   return paymentInstruction(step, facts);
 }
 
+/** What the payment's compensation has yet to return. Refunds that are left to operators, and money that is kept, have instructions of their own. */
+export function compensationDue(step: StepDocument, { order, refunds }: OrderFacts): number {
+  const { amountCaptured, amountKept = 0 } = order;
+  const elsewhere = returnedOf(order) + totalOf(refunds.filter(isLeftToOperator)) + amountKept;
+  return step.hold?.amountDue ?? Math.max(0, (amountCaptured ?? order.amount) - elsewhere);
+}
+
+const returnedOf = ({ amountRefunded, amountPending = 0, dispute }: OrderDocument): number =>
+  amountRefunded + amountPending + amountDisputed(dispute);
+
 function paymentInstruction(
   step: StepDocument,
   { order, refunds }: OrderFacts,
 ): string | undefined {
-  const { amountRefunded, amountPending = 0, amountSettled = 0, amountKept = 0, dispute } = order;
-  // These, and the money that is kept, have instructions of their own.
+  const { amountPending = 0, amountSettled = 0, amountKept = 0, dispute } = order;
   const ofRefunds = totalOf(refunds.filter(isLeftToOperator));
-  const returned = amountRefunded + amountPending + amountDisputed(dispute);
   const { amountCaptured: amountCharged, currency } = order;
   const isPaidOutside = resolvesOf(step).some(({ paidOutside }) => paidOutside);
-  if (amountCharged && !isPaidOutside && returned + amountKept + amountSettled === 0)
+  if (amountCharged && !isPaidOutside && returnedOf(order) + amountKept + amountSettled === 0)
     return partialCaptureAdvice({ amountCharged, currency }, true);
-  const owed = (amountCharged ?? order.amount) - returned - ofRefunds - amountKept;
-  if (owed <= 0) {
+  const owed = compensationDue(step, { order, refunds });
+  if (owed === 0) {
     if (amountKept > 0) return undefined;
     if (rulesOutRefunds(dispute)) return DISPUTED;
     if (amountPending > 0) return PENDING;

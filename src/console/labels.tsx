@@ -1,16 +1,10 @@
 /** How statuses, times and errors look on every page. */
 import type { ComponentChildren } from 'preact';
-import type { OrderDocument, RefundDocument } from './documents.js';
+import type { OrderDocument } from './documents.js';
 import { supportStatus } from './support-status.js';
 
-interface StatusProps {
-  readonly order: OrderDocument;
-  /** A list of orders does not have them. */
-  readonly refunds?: readonly RefundDocument[];
-}
-
-export function Status({ order, refunds }: StatusProps) {
-  const [label, tone] = supportStatus(order, refunds);
+export function Status({ order }: { readonly order: OrderDocument }) {
+  const [label, tone] = supportStatus(order);
   return <span class={`badge ${tone}`}>{label}</span>;
 }
 

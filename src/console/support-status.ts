@@ -1,24 +1,20 @@
 import { shopNameOf, stateOf } from '../client/order.js';
 import { isAddedStep } from '../domain/added-steps.js';
 import { rulesOutRefunds } from '../domain/dispute.js';
-import { knownRefunded } from '../domain/refund-totals.js';
-import type { OrderDocument, RefundDocument } from './documents.js';
+import type { OrderDocument } from './documents.js';
 import type { Tone } from './order/timeline.js';
 
 /** An order's state as support staff would tell it to a customer. The most urgent fact wins. */
-export function supportStatus(
-  order: OrderDocument,
-  refunds: readonly RefundDocument[] = [],
-): readonly [label: string, tone: Tone] {
+export function supportStatus(order: OrderDocument): readonly [label: string, tone: Tone] {
   const { status, reason, amount, amountRefunded, dispute, steps } = order;
   if (order.attention.length > 0) return ['Needs an operator', 'bad'];
   if (rulesOutRefunds(dispute) || /^warning_(?!closed)/.test(dispute?.status ?? ''))
     return ['Disputed', 'bad'];
   if (order.hasUnpaidResolve) return ['Refund may be owed', 'bad'];
+  if (order.failedRefunds) return ['Refund failed', 'bad'];
   if (status === 'confirmed') {
     if (amountRefunded === 0) return ['Paid', 'good'];
-    if (knownRefunded(order, refunds) < amountRefunded)
-      return ['Refund left to an operator', 'calm'];
+    if (order.amountByOperator) return ['Refund left to an operator', 'calm'];
     return [amountRefunded < amount ? 'Partly refunded' : 'Refunded', 'calm'];
   }
   // An order has its reason only once it has ended, and an operator's resolve replaces it.

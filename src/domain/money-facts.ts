@@ -3,7 +3,7 @@ import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.j
 import { withKnownFacts } from './known-facts.js';
 import type { Order } from './order.js';
 import type { PartialCapture } from './partial-capture.js';
-import type { PaymentView, ReportedRefund } from './payment-contract.js';
+import type { OrderDispute, PaymentView, ReportedRefund } from './payment-contract.js';
 import type { RefundStatus } from './refund.js';
 
 /** An operator's resolve of `money-kept`. */
@@ -29,7 +29,10 @@ export interface Hold extends Omit<Intervention, 'action' | 'terms'> {
 /** The payment service's latest view, as it is stored with an order. */
 export interface PaymentRecord {
   readonly view: PaymentView;
-  /** When the view first showed the charge (`charge`), a refund (its id) and its status (`id:status`), by Postgres's clock. */
+  /**
+   * When the view first showed the charge (`charge`), a refund (its id), and a status of a refund or a dispute
+   * (`id:status`), by Postgres's clock.
+   */
   readonly seenAt: Readonly<Record<string, string>>;
   /** Whether the view was read after the payment's compensation had ended. */
   readonly followsCompensation: boolean;
@@ -66,10 +69,14 @@ export interface OwnRefund {
   /** The provider's ids of the dashboard refunds that an operator has declared to be other money. */
   readonly inAdditionTo?: readonly string[];
   readonly createdAt: Date;
+  readonly failedAt?: Date | undefined;
 }
 
 /** The provider's clock may lag behind that of Postgres by this much. */
 const CLOCK_SKEW_MS = 60_000;
+
+export const factOfStatus = ({ id, status }: Pick<OrderDispute, 'id' | 'status'>): string =>
+  `${id}:${status}`;
 
 /** Adds a read to what is stored. An older view changes nothing, except for what the time of its read proves. */
 export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date): PaymentRecord {
@@ -77,7 +84,8 @@ export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date
   const view = isOlder ? stored.view : withKnownFacts(read.view, stored?.view);
   const shown = [
     ...(view.amountCharged > 0 ? ['charge'] : []),
-    ...view.providerRefunds.flatMap(({ id, status }) => [id, `${id}:${status}`]),
+    ...view.providerRefunds.flatMap((one) => [one.id, factOfStatus(one)]),
+    ...(view.dispute ? [factOfStatus(view.dispute)] : []),
     ...(read.facts ?? []),
   ];
   return {
@@ -113,6 +121,18 @@ export function amountCapturedOf(
   const charged = record?.view.amountCharged ?? 0;
   const isPart = status !== 'confirmed' && charged > 0 && charged < input.amountMinor;
   return partialCapture?.amountCharged ?? (isPart ? charged : undefined);
+}
+
+/** Each status of the payment's dispute, with the time at which the order first saw it, oldest first. */
+export function disputeHistoryOf(
+  record: PaymentRecord | null,
+): { readonly status: string; readonly at: string }[] {
+  if (!record?.view.dispute) return [];
+  const prefix = `${record.view.dispute.id}:`;
+  return Object.entries(record.seenAt)
+    .filter(([fact]) => fact.startsWith(prefix))
+    .map(([fact, at]) => ({ status: fact.slice(prefix.length), at }))
+    .sort((one, other) => one.at.localeCompare(other.at));
 }
 
 export const paymentStepOf = ({ steps }: Pick<OrderFacts, 'steps'>): StepRecord | undefined =>

@@ -31,6 +31,8 @@ export interface OtherRefund extends ReportedRefund {
 export interface Money {
   /** What the provider has paid back, plus a confirmed order's refunds that an operator settled. */
   readonly amountRefunded: number;
+  /** The part of a confirmed order's `amountRefunded` that the provider does not show. */
+  readonly amountByOperator: number;
   readonly amountPending: number;
   /** What an operator has settled by other means for an order that is not confirmed. */
   readonly amountSettled: number;
@@ -94,12 +96,13 @@ export function moneyOf(
 
   if (order.status === 'confirmed') {
     const amountRefunded = Math.min(amountMinor, ownPaid + byOperator + settled + othersPaid);
+    const amountByOperator = Math.max(0, amountRefunded - ownPaid - othersPaid);
     const amountPending = ownPending + othersPending;
     const remainder = Math.max(
       0,
       amountMinor - amountRefunded - amountPending - totalIn('disputed') - unconfirmed,
     );
-    return { ...NOTHING, ...facts, amountRefunded, amountPending, remainder };
+    return { ...NOTHING, ...facts, amountRefunded, amountByOperator, amountPending, remainder };
   }
   if (isRefundedSince(order, record))
     return { ...NOTHING, ...facts, amountRefunded: amountCapturedOf(order, record) ?? amountMinor };
@@ -111,6 +114,7 @@ export function moneyOf(
   return {
     ...facts,
     amountRefunded: ownPaid + othersPaid,
+    amountByOperator: 0,
     amountPending: ownPending + othersPending,
     amountSettled: settled + byOperator,
     amountKept,
@@ -119,7 +123,14 @@ export function moneyOf(
   };
 }
 
-const NOTHING = { amountPending: 0, amountSettled: 0, amountKept: 0, remainder: 0, owed: 0 };
+const NOTHING = {
+  amountByOperator: 0,
+  amountPending: 0,
+  amountSettled: 0,
+  amountKept: 0,
+  remainder: 0,
+  owed: 0,
+};
 
 /** Sorts the view's refunds by whether they are own ones. Each takes the result of its call, if that is newer. */
 function matchRefunds(

@@ -20,4 +20,4 @@ export const partialCaptureAdvice = (
   { amountCharged, currency }: PartialCapture,
   isResolved: boolean,
 ): string =>
-  `Someone has captured ${formatMoney(amountCharged, currency)} at the provider, which the order cannot refund. Unless someone already has, refund it in the provider's dashboard${isResolved ? '' : ', and then resolve the payment without paidOutside'}.`;
+  `Someone has captured ${formatMoney(amountCharged, currency)} at the provider, which the order cannot refund. Unless someone already has, refund it in the provider's dashboard${isResolved ? '' : ', and then resolve the payment as returned through the provider'}.`;

@@ -115,6 +115,11 @@ export const StepSchema = Type.Object({
   lastError: Type.Optional(
     Type.String({ description: 'The error of the last failed call, even if a retry succeeded.' }),
   ),
+  retryRejectedAt: Type.Optional(
+    time(
+      'When the service rejected the last retry of a stuck call. The call’s last error says why.',
+    ),
+  ),
   compensationStartedAt: Type.Optional(time('When the compensation began.')),
   compensationEndedAt: Type.Optional(time('When the compensation ended.')),
   compensationLastError: Type.Optional(Type.String()),
@@ -218,6 +223,9 @@ export const OrderSchema = Type.Object({
     description:
       'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator returns by other means.',
   }),
+  amountByOperator: amountIfAny(
+    'The part of a confirmed order’s `amountRefunded` that the provider does not show.',
+  ),
   amountPending: amountIfAny('The sum of the pending refunds.'),
   amountKept: amountIfAny('What a cancelled order still owes its customer.'),
   amountSettled: amountIfAny(
@@ -239,6 +247,18 @@ export const OrderSchema = Type.Object({
       },
     ),
   ),
+  failedRefunds: Type.Optional(
+    Type.Array(
+      Type.Object({
+        refundId,
+        amountOwed: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+      }),
+      {
+        description:
+          'The failed refunds of a confirmed order that still owe money. Refunds that are requested after a failure replace it by their sum. Absent if there is none, and while a dispute rules out refunds.',
+      },
+    ),
+  ),
   hasUnpaidResolve: Type.Optional(
     Type.Boolean({
       description:
@@ -255,6 +275,11 @@ export const OrderSchema = Type.Object({
       }),
       amount: Type.Integer({ minimum: 0, format: 'int64', description: 'Minor units.' }),
       reason: orNull(Type.String()),
+    }),
+  ),
+  disputeHistory: Type.Optional(
+    Type.Array(Type.Object({ status: Type.String(), at: time('When the order first saw it.') }), {
+      description: 'The statuses of the dispute, oldest first. Absent without a dispute.',
     }),
   ),
   currency: Type.String({ description: 'ISO 4217.' }),

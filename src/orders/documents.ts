@@ -1,6 +1,6 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
-import { amountCapturedOf, resolveOf } from '../domain/money-facts.js';
+import { amountCapturedOf, disputeHistoryOf, resolveOf } from '../domain/money-facts.js';
 import type { Hold, Settlement } from '../domain/money-facts.js';
 import { compensationOutcomeOf } from '../domain/money-statement.js';
 import { isPaidOutside, termsOf } from '../domain/resolve-terms.js';
@@ -14,7 +14,7 @@ import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.js';
 import type { Details } from './steps.js';
 import { workflowErrorOf } from './store/attention.js';
 import type { OrderRow } from './store/order-rows.js';
-import { inAdditionToOf } from './store/refund-rows.js';
+import { inAdditionToOf, refundIdOf } from './store/refund-rows.js';
 
 export interface TemporalUi {
   readonly namespace: string;
@@ -31,9 +31,13 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const { input: order, workflowId, status, cancelRequestedAt } = row;
   const steps = notedStepsOf(row);
   const details = detailsOf(steps);
-  const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = row.money;
+  const { amountRefunded, amountByOperator, amountPending, amountKept, amountSettled, dispute } =
+    row.money;
   const amountCaptured = amountCapturedOf(row, row.payment);
   const returnedRefunds = returnedRefundsIn(row.payment?.view);
+  const failedRefunds = row.failedRefunds
+    .filter(({ amountOwed }) => amountOwed > 0)
+    .map(({ refund, amountOwed }) => ({ refundId: refundIdOf(row.id, refund), amountOwed }));
   const workflowError = workflowErrorOf(row);
   return {
     orderId: order.orderId,
@@ -48,13 +52,16 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     metadata: row.metadata,
     amount: order.amountMinor,
     amountRefunded,
+    ...(amountByOperator > 0 && { amountByOperator }),
     ...(amountPending > 0 && { amountPending }),
     ...(amountKept > 0 && { amountKept }),
     ...(amountSettled > 0 && { amountSettled }),
     ...(amountCaptured !== undefined && { amountCaptured }),
     ...(returnedRefunds.length > 0 && { returnedRefunds }),
+    ...(failedRefunds.length > 0 && { failedRefunds }),
     ...(row.unpaidResolves.length > 0 && { hasUnpaidResolve: true }),
     dispute,
+    ...(dispute && { disputeHistory: disputeHistoryOf(row.payment) }),
     currency: order.currency,
     items: order.items,
     returnable: row.returnable,

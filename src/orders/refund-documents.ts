@@ -6,7 +6,6 @@ import type { Money, OtherRefund } from '../domain/order-money.js';
 import type { ReportedRefund } from '../domain/payment-contract.js';
 import type { Refund } from '../domain/refund.js';
 import { whyOwedAgain } from '../domain/resolve-covers.js';
-import { digestOf } from '../saga/internal/index.js';
 import { pendingSteps, withNotes } from '../saga/model/index.js';
 import { refundSaga } from '../workflows/refund-saga.js';
 import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.js';
@@ -14,7 +13,7 @@ import type { RefundDocument, StepDocument, TemporalUi } from './documents.js';
 import { detailsOf } from './steps.js';
 import { withPayment } from './store/order-rows.js';
 import type { OrderRow } from './store/order-rows.js';
-import { moneyStepOf, refundIdOfKey, refundStatusOf } from './store/refund-rows.js';
+import { moneyStepOf, refundIdOf, refundIdOfKey, refundStatusOf } from './store/refund-rows.js';
 import type { RefundRow } from './store/refund-rows.js';
 
 /** Shows a refund with the status of its own saga, from which a trigger also picks the type of its event. */
@@ -64,17 +63,15 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
 export function documentOfReported(order: OrderRow, reported: OtherRefund): RefundDocument {
   const { id, refundKey, isCompensation, amount, status, createdAt, partOf, isOutside } = reported;
   const { orderId, currency } = order.input;
-  // A restore may have lost the row of a refund that was requested here.
-  const ownId = refundIdOfKey(refundKey);
-  const source = [orderId, id, partOf ?? []].flat().join(':');
+  const isOwn = refundIdOfKey(refundKey) !== undefined;
   return {
-    refundId: ownId ?? `REF-${digestOf(source).slice(0, 32)}`,
+    refundId: refundIdOf(orderId, reported),
     orderId,
     reference: order.reference,
     amount,
     currency,
     status,
-    origin: ownId !== undefined || isCompensation || isOutside ? 'api' : 'provider',
+    origin: isOwn || isCompensation || isOutside ? 'api' : 'provider',
     ...providerFieldsOf(isOutside ? undefined : reported, currency, isCompensation),
     ...(isOutside && {
       warning: `An operator has paid this part of ${partOf} outside the provider.`,
@@ -100,7 +97,7 @@ export function refundDocuments(
   rows: readonly RefundRow[],
   { withCompensation = false } = {},
 ): RefundDocument[] {
-  const { money } = withPayment(order, rows, order.payment);
+  const { money, failedRefunds } = withPayment(order, rows, order.payment);
   const { matched, others, covers, dispute } = money;
   const own = rows.map((row) => {
     const isDisputed = covers.refunds.get(row.id)?.dispute === 'stands';
@@ -119,10 +116,16 @@ export function refundDocuments(
     .filter((one) => one.partOf === undefined || isLive(one))
     .filter((one) => withCompensation || !one.isCompensation || one.status !== 'succeeded')
     .map((one) => documentOfReported(order, one));
+  const replacements = new Map(
+    failedRefunds.map(({ refund, replacedBy }) => [
+      refundIdOf(order.id, refund),
+      replacedBy.map((one) => refundIdOf(order.id, one)),
+    ]),
+  );
   return [...own, ...atProvider]
     .map((one) => withSettlement(one, order))
     .sort((one, other) => one.createdAt.localeCompare(other.createdAt))
-    .map((one, index, all) => withReplacement(one, all.slice(index + 1)));
+    .map((one) => withReplacement(one, replacements.get(one.refundId)));
 }
 
 /** It stays in the step's `lastError`, so it has no advice that could become wrong. */
@@ -149,10 +152,9 @@ export function partlyPaidWarning(
   return `The customer has got ${formatMoney(returned, currency)} of this refund, which now counts by itself. Start a new refund for the other ${rest} only.`;
 }
 
-function withReplacement(refund: RefundDocument, later: readonly RefundDocument[]): RefundDocument {
-  const next = later.find((one) => isLive(one) && one.amount === refund.amount);
-  if (isLive(refund) || next === undefined) return refund;
-  const warning = `The later refund ${next.refundId} of the same amount may have replaced this one. Pay again only if the customer is owed both.`;
+function withReplacement(refund: RefundDocument, ids: readonly string[] = []): RefundDocument {
+  if (isLive(refund) || ids.length === 0) return refund;
+  const warning = `The later refund${ids.length > 1 ? 's' : ''} ${ids.join(', ')} may have replaced this one, or a part of it. Pay only what the customer is still owed.`;
   return { warning, ...refund };
 }
 

@@ -49,7 +49,7 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
     key: 'REF-1:refund',
     request: {},
     items: [],
-    hasFailedLater: false,
+    failedLaterAt: undefined,
     failedLaterCode: null,
     stoppedBy: [],
     workflow: undefined,

@@ -58,6 +58,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       metadata: {},
       cancelledBy: {},
       settledRefunds: [],
+      failedRefunds: [],
       stepNotes: null,
       attention: [],
       payment: null,

@@ -75,7 +75,7 @@ function refund(
     workflow: undefined,
     request: {},
     items: [],
-    hasFailedLater: false,
+    failedLaterAt: undefined,
     failedLaterCode: null,
     stoppedBy: [],
     input: { refundId: id, orderId, amountMinor, currency, restock: states.length > 1 },
@@ -112,7 +112,7 @@ const A_ENTRY = entry('A:refund', 300);
 const PENDING = refund('A', 300, 'processing', 'running');
 const REJECTED = refund('A', 300, 'cancelled', 'refused');
 const RESOLVED = refund('A', 300, 'confirmed', 'resolved');
-const FAILED_LATER = { ...A, hasFailedLater: true };
+const FAILED_LATER = { ...A, failedLaterAt: new Date() };
 const restocked = refunded(
   [refund('B', ALL, 'confirmed', 'done', 'done')],
   [entry('B:refund', ALL)],
@@ -170,7 +170,7 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   'a refund that was resolved by bank transfer': refunded([RESOLVED], []),
   'a refund that was resolved at the provider': refunded([RESOLVED], ...OUTSIDE),
   'a resolved refund that failed later, and whose own call never reached the provider': {
-    ...refunded([{ ...RESOLVED, hasFailedLater: true }], []),
+    ...refunded([{ ...RESOLVED, failedLaterAt: new Date() }], []),
     charge: {
       state: 'charged',
       refunds: [reported('A:refund', 300, 'pending')],

@@ -24,6 +24,11 @@ const CASES: Readonly<Record<string, readonly object[]>> = {
   ],
   'Partly refunded': [{ amountRefunded: 1 }],
   Refunded: [{ amountRefunded: 4500 }],
+  'Refund left to an operator': [{ amountRefunded: 4500, amountByOperator: 4500 }],
+  'Refund failed': [
+    { failedRefunds: [{ amountOwed: 1 }] },
+    { failedRefunds: [{ amountOwed: 1 }], amountRefunded: 1500 },
+  ],
   'Refund may be owed': [
     { hasUnpaidResolve: true, amountRefunded: 4500 },
     { hasUnpaidResolve: true, status: 'cancelled', steps: NO_STOCK },

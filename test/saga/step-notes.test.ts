@@ -11,6 +11,11 @@ import { until } from '../support/until.js';
 describe('step notes', () => {
   type Fields = Partial<StepRecord>;
   const [payment] = pendingSteps(orderSaga, 'ORD-1', ['payment']) as [StepRecord];
+  const retried: Fields = {
+    compensationState: 'stuck',
+    compensationLastError: 'first',
+    interventions: [{ action: 'retry', who: 'ada', why: 'fixed', at: '2020-01-02T00:00:00.000Z' }],
+  };
   const cases: [string, SagaStatus, Fields, Fields, Fields][] = [
     ['show a call in flight', 'processing', {}, { state: 'running' }, { state: 'running' }],
     [
@@ -25,6 +30,20 @@ describe('step notes', () => {
       'needs_attention',
       { compensationState: 'stuck' },
       { compensationState: 'running' },
+      {},
+    ],
+    [
+      'show the rejection of a retry',
+      'needs_attention',
+      retried,
+      { compensationLastError: 'second', retryRejectedAt: '2020-01-02T00:00:01.000Z' },
+      { compensationLastError: 'second', retryRejectedAt: '2020-01-02T00:00:01.000Z' },
+    ],
+    [
+      'show no rejection from before the retry',
+      'needs_attention',
+      retried,
+      { compensationLastError: 'second', retryRejectedAt: '2020-01-01T00:00:00.000Z' },
       {},
     ],
     [

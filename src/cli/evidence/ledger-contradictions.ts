@@ -111,7 +111,7 @@ function callContradictions(evidence: Evidence, name: BundledStep): readonly str
     (call.key === compensationKey &&
       charge.view?.providerRefunds.some(({ status }) => status === 'failed') === true) ||
     charge.refunds.some(({ refundKey, status }) => refundKey === call.key && status === 'failed') ||
-    evidence.refunds.some(({ id, hasFailedLater }) => hasFailedLater && call.key.startsWith(id));
+    evidence.refunds.some(({ id, failedLaterAt }) => failedLaterAt && call.key.startsWith(id));
   const unexpected = calls.filter((call) => !keys.includes(call.key));
   const lost = calls.filter((call) => call.effect && !hasEntry(call) && !hasFailed(call));
   return [

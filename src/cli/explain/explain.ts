@@ -53,6 +53,8 @@ function rowJson({
   money,
   // eslint-disable-next-line @typescript-eslint/no-unused-vars -- it is not stored
   waitMs,
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- it is not stored
+  failedRefunds,
   ...rest
 }: OrderRow): object {
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = money;

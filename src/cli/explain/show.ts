@@ -216,7 +216,7 @@ function refundLines(
     status: refundStatusOf(refund),
     needsAttention: refund.status === 'needs_attention',
   });
-  const later = refund.hasFailedLater ? ' after it had succeeded' : '';
+  const later = refund.failedLaterAt ? ' after it had succeeded' : '';
   const [repaid, restocked] = [refundStep(refund, 'refund'), refundStep(refund, 'restock')];
   const details = [
     workflowLine(refund.workflowId, refund.workflow),

@@ -17,7 +17,7 @@ export function InstructionNotices(facts: OrderFacts) {
       {order.steps.map((step) => (
         <InstructionNotice
           key={step.key}
-          title={compensationTitle(order, step)}
+          title={compensationTitle(step, facts)}
           step={step}
           instruction={compensationInstruction(step, facts)}
         />

@@ -1,8 +1,10 @@
 /** What has happened to an order's money at the provider, and what to do about it. */
 import { disputeAdvice, keptAdvice, returnedAdvice } from '../../client/advice.js';
+import type { OrderFacts } from '../../client/instructions.js';
+import { refundPath } from '../../client/paths.js';
 import { rulesOutRefunds } from '../../domain/dispute.js';
 import { formatMoney } from '../../domain/money.js';
-import type { OrderDocument, RefundDocument } from '../documents.js';
+import type { OrderDocument } from '../documents.js';
 import { Folded, Verbatim } from '../labels.js';
 import type { Stuck } from './stuck.js';
 import { reasonText } from './timeline.js';
@@ -76,38 +78,47 @@ export function KeptNotice({ order, canOperate, onResolve }: KeptNoticeProps) {
   );
 }
 
-interface FailedRefundNoticeProps {
-  readonly refund: RefundDocument;
-  readonly onResolve: (stuck: Stuck) => void;
+/** A failed refund that still owes money. */
+interface FailedRefund extends Stuck {
+  readonly owed: string;
+  /** A payment outside the provider settles a whole refund, so nothing may have replaced a part of it. */
+  readonly isWhole: boolean;
 }
 
-export function FailedRefundNotice({ refund, onResolve }: FailedRefundNoticeProps) {
-  const { orderId, refundId, amount, currency } = refund;
-  const failed: Stuck = {
-    name: `Refund of ${formatMoney(amount, currency)}`,
-    isMoney: true,
-    hasFailed: true,
-    path: `/orders/${orderId}/refunds/${refundId}`,
-    step: 'refund',
-    lastError: undefined,
-    lastAction: undefined,
-  };
-  return (
-    <div class="card">
+export function failedRefunds({ order, refunds }: OrderFacts): FailedRefund[] {
+  return (order.failedRefunds ?? []).map(({ refundId, amountOwed }) => {
+    // The refunds may have been read earlier than the order.
+    const amount = refunds.find((one) => one.refundId === refundId)?.amount ?? amountOwed;
+    return {
+      name: `Refund of ${formatMoney(amount, order.currency)}`,
+      owed: formatMoney(amountOwed, order.currency),
+      isWhole: amountOwed === amount,
+      isMoney: true,
+      hasFailed: true,
+      path: refundPath(order.orderId, refundId),
+      step: 'refund',
+      lastError: undefined,
+      lastAction: undefined,
+    };
+  });
+}
+
+export function FailedRefundNotices(props: KeptNoticeProps & OrderFacts) {
+  return failedRefunds(props).map((failed) => (
+    <div key={failed.path} class="card stuck">
       <h2>{failed.name} did not reach the customer</h2>
-      <p>If it is still owed, make a new refund, or pay it outside the provider.</p>
-      <div class="buttons">
-        <button type="button" onClick={() => onResolve(failed)}>
-          Pay outside
-        </button>
-      </div>
+      <p>
+        {failed.isWhole
+          ? `If it is still owed, make a new refund of ${failed.owed}, or have an operator pay it outside the provider.`
+          : `Other refunds have replaced a part of it. If the rest is still owed, make a new refund of ${failed.owed}.`}
+      </p>
+      {failed.isWhole && props.canOperate && (
+        <div class="buttons">
+          <button type="button" onClick={() => props.onResolve(failed)}>
+            Pay outside
+          </button>
+        </div>
+      )}
     </div>
-  );
+  ));
 }
-
-/** The failed refunds that no later refund of the same amount has replaced. */
-export const unreplacedRefunds = (oldestFirst: readonly RefundDocument[]): RefundDocument[] =>
-  oldestFirst.filter(
-    ({ status, amount }, index) =>
-      status === 'failed' && !oldestFirst.slice(index + 1).some((later) => later.amount === amount),
-  );

@@ -1,5 +1,6 @@
 import { compensationInstruction, refundInstruction } from '../../client/instructions.js';
 import type { OrderFacts } from '../../client/instructions.js';
+import { failedRefunds } from './money-notices.js';
 
 const UNPAID_RESOLVE =
   'An operator has resolved a refund, and the provider does not show its money.';
@@ -19,6 +20,9 @@ export function moneyOwed(facts: OrderFacts): readonly string[] {
   ];
   return [
     ...(order.hasUnpaidResolve ? [UNPAID_RESOLVE] : []),
+    ...failedRefunds(facts).map(
+      ({ owed }) => `${owed} of a failed refund has not reached the customer.`,
+    ),
     ...instructions.filter((text) => !text.startsWith('Pay nothing')),
   ];
 }

@@ -12,10 +12,9 @@ import { FailedDelivery } from './failed-delivery.js';
 import { InstructionNotices } from './instruction-notices.js';
 import {
   DisputeNotice,
-  FailedRefundNotice,
+  FailedRefundNotices,
   KeptNotice,
   ReturnedNotices,
-  unreplacedRefunds,
 } from './money-notices.js';
 import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
 import { RedactDialog } from './redact-dialog.js';
@@ -59,11 +58,6 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
     ...stuckCompensations(order, refunds),
     ...refunds.flatMap((one) => stuckRefundSteps(one, order)),
   ].filter(({ hasResolve }) => !hasResolve);
-  // A cancelled order shows its failed refunds as `money-kept`.
-  const failed =
-    order.status === 'confirmed' && canOperate(tokens)
-      ? unreplacedRefunds(refunds).filter((one) => one.amount <= refundable)
-      : [];
   const openStuck = (stuck: Stuck, action: Action = 'resolve'): void =>
     show({ Dialog: (props) => <StuckDialog opened={stuck} action={action} {...props} /> });
   const onClose = (done?: Result): void => {
@@ -80,8 +74,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             Order <code translate={false}>{orderId}</code>
           </p>
           <h1 ref={heading} tabIndex={-1}>
-            <Total amount={order.amount} currency={order.currency} />{' '}
-            <Status order={order} refunds={refunds} />
+            <Total amount={order.amount} currency={order.currency} /> <Status order={order} />
           </h1>
           <p class="money">{moneyStatement(order, refunds)}</p>
           <Expiry order={order} />
@@ -106,9 +99,12 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       <DisputeNotice order={order} />
       <ReturnedNotices order={order} />
       <KeptNotice order={order} canOperate={canOperate(tokens)} onResolve={openStuck} />
-      {failed.map((refund) => (
-        <FailedRefundNotice key={refund.refundId} refund={refund} onResolve={openStuck} />
-      ))}
+      <FailedRefundNotices
+        order={order}
+        refunds={refunds}
+        canOperate={canOperate(tokens)}
+        onResolve={openStuck}
+      />
       {allStuck.map((stuck) => (
         <StuckNotice
           key={`${stuck.path} ${stuck.name}`}
@@ -126,7 +122,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
               </button>
             )}
           </Customer>
-          <Items order={order} />
+          <Items order={order} refunds={refunds} />
           <StepDetails order={order} />
           <Metadata order={order} />
         </div>

@@ -1,7 +1,8 @@
 /** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
+import type { OrderFacts } from '../../client/instructions.js';
 import { detailTexts, shopNameOf } from '../../client/order.js';
-import type { DeliveryDocument, OrderDocument } from '../documents.js';
+import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.js';
 import { Facts, Folded, Time, Verbatim } from '../labels.js';
 import { LINKS } from '../route.js';
 import { unitsOf } from './returned-items.js';
@@ -114,8 +115,15 @@ export function Customer({
 const verbatim = (text: string | null | undefined): ComponentChildren =>
   text && <Verbatim>{text}</Verbatim>;
 
-export function Items({ order: { status, items, returnable } }: OrderProps) {
-  const hasReturns = status === 'confirmed' && unitsOf(returnable) < unitsOf(items);
+/** A pending refund has taken its units out of `returnable`, but they are back only once its restock has ended. */
+const isRestockOpen = ({ status, steps }: RefundDocument): boolean =>
+  status === 'pending' &&
+  steps.some(({ name, state }) => name === 'restock' && state !== 'done' && state !== 'resolved');
+
+export function Items({ order: { status, items, returnable }, refunds }: OrderFacts) {
+  const open = refunds.filter(isRestockOpen).flatMap((refund) => refund.items);
+  const notBack = [...returnable, ...open];
+  const hasReturns = status === 'confirmed' && unitsOf(notBack) < unitsOf(items);
   return (
     <Card title="Items">
       <table>
@@ -124,6 +132,7 @@ export function Items({ order: { status, items, returnable } }: OrderProps) {
             <th>SKU</th>
             <th class="number">Quantity</th>
             {hasReturns && <th class="number">Returned</th>}
+            {open.length > 0 && <th class="number">Not yet returned</th>}
           </tr>
         </thead>
         <tbody>
@@ -133,7 +142,8 @@ export function Items({ order: { status, items, returnable } }: OrderProps) {
                 <Verbatim>{sku}</Verbatim>
               </td>
               <td class="number">{quantity}</td>
-              {hasReturns && <td class="number">{quantity - unitsOf(returnable, sku)}</td>}
+              {hasReturns && <td class="number">{quantity - unitsOf(notBack, sku)}</td>}
+              {open.length > 0 && <td class="number">{unitsOf(open, sku)}</td>}
             </tr>
           ))}
         </tbody>

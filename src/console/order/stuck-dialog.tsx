@@ -10,7 +10,7 @@ import type { Intervention } from '../../saga/model/index.js';
 import { shopOf } from '../shop.js';
 import { ConfirmDialog, WhoField } from './confirm-dialog.js';
 import type { DialogProps, Field, Result } from './confirm-dialog.js';
-import { keptMoney } from './money-notices.js';
+import { failedRefunds, keptMoney } from './money-notices.js';
 import { stuckCompensations, stuckRefundSteps } from './stuck.js';
 import type { Action, Stuck } from './stuck.js';
 import type { OrderDetails } from './use-order.js';
@@ -102,12 +102,13 @@ export function StuckDialog({ opened, action, ...props }: StuckDialogProps) {
 
 /** @returns undefined if it no longer needs an operator. */
 function currentOf(opened: Stuck, { order, refunds }: OrderDetails): Stuck | undefined {
-  const all = [
-    ...stuckCompensations(order, refunds),
-    ...refunds.flatMap((refund) => stuckRefundSteps(refund, order)),
-    ...keptMoney(order),
-  ];
-  if (opened.hasFailed) return opened;
+  const all = opened.hasFailed
+    ? failedRefunds({ order, refunds }).filter(({ isWhole }) => isWhole)
+    : [
+        ...stuckCompensations(order, refunds),
+        ...refunds.flatMap((refund) => stuckRefundSteps(refund, order)),
+        ...keptMoney(order),
+      ];
   return all.find(({ path, step }) => path === opened.path && step === opened.step);
 }
 

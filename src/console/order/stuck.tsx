@@ -5,7 +5,8 @@ import {
   stoppedAdvice,
   whyStuck,
 } from '../../client/advice.js';
-import { hasResolve } from '../../client/instructions.js';
+import { compensationDue, hasResolve } from '../../client/instructions.js';
+import type { OrderFacts } from '../../client/instructions.js';
 import { paymentWarning } from '../../domain/money-statement.js';
 import { formatMoney } from '../../domain/money.js';
 import { isFinal } from '../../saga/model/index.js';
@@ -29,6 +30,7 @@ export interface Stuck {
   readonly isHeld?: boolean;
   readonly lastError: string | undefined;
   readonly lastAction: Intervention | undefined;
+  readonly retryRejectedAt?: string | undefined;
   /** The path that takes `/retry` and `/resolve`. */
   readonly path: string;
   readonly step: string;
@@ -38,9 +40,11 @@ export interface Stuck {
   readonly warning?: string | undefined;
 }
 
-export const compensationTitle = (order: OrderDocument, step: StepDocument): string =>
-  compensationName(order, step) +
-  (step.name === 'payment' ? ` of ${formatMoney(order.amount, order.currency)}` : '');
+export function compensationTitle(step: StepDocument, facts: OrderFacts): string {
+  const name = compensationName(facts.order, step);
+  const due = step.name === 'payment' ? compensationDue(step, facts) : 0;
+  return due > 0 ? `${name} of ${formatMoney(due, facts.order.currency)}` : name;
+}
 
 export const refundStepTitle = (
   { amount, currency }: RefundDocument,
@@ -59,10 +63,11 @@ export function stuckCompensations(
     const isMoney = step.name === 'payment';
     const warning = isMoney ? paymentWarning(refunds, order.dispute, order.currency) : undefined;
     return {
-      name: compensationTitle(order, step),
+      name: compensationTitle(step, { order, refunds }),
       isMoney,
       lastError: step.compensationLastError,
       lastAction: step.interventions?.at(-1),
+      retryRejectedAt: step.retryRejectedAt,
       path: `/orders/${order.orderId}/undo`,
       step: step.name,
       hasResolve: hasResolve(step),
@@ -87,6 +92,7 @@ export function stuckRefundSteps(
       isHeld: step.hold !== undefined,
       lastError: step.lastError,
       lastAction: step.interventions?.at(-1),
+      retryRejectedAt: step.retryRejectedAt,
       path: `/orders/${orderId}/refunds/${refundId}`,
       step: step.name,
       hasResolve: hasResolve(step),
@@ -102,15 +108,19 @@ interface StuckNoticeProps {
 }
 
 export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
-  const { name, step, lastError, lastAction, stoppedBy, isHeld, warning } = stuck;
+  const { name, step, lastError, lastAction, retryRejectedAt, stoppedBy, isHeld, warning } = stuck;
   return (
     <div class="card stuck">
       <h2>{name} needs an operator</h2>
       {isHeld && <p>A resolve holds this call until the provider shows its money.</p>}
       {!isHeld && !stoppedBy && <p>{whyStuck(step, lastError)}</p>}
       {!isHeld && warning !== undefined && <p>{warning}</p>}
-      {/* The order does not say whether a retry is in flight or has failed. */}
-      {!isHeld && lastAction?.action === 'retry' && (
+      {!isHeld && retryRejectedAt !== undefined && (
+        <p>
+          The retry failed on <Time at={retryRejectedAt} />.
+        </p>
+      )}
+      {!isHeld && retryRejectedAt === undefined && lastAction?.action === 'retry' && (
         <p>
           A retry was requested on <Time at={lastAction.at} />. If it succeeds, this notice
           disappears.

@@ -1,6 +1,7 @@
 /** Puts everything that happened to an order into one list. */
 import { causeText, shopNameOf, verbsOf } from '../../client/order.js';
 import { declaredNameOf, isShopStep } from '../../domain/added-steps.js';
+import { rulesOutRefunds } from '../../domain/dispute.js';
 import { unitsInWords } from '../../domain/items.js';
 import { formatMoney } from '../../domain/money.js';
 import { reportsRejection } from '../../domain/rejections.js';
@@ -77,6 +78,7 @@ export function timelineOf(
   const sequences = [
     ofOrder(order),
     ofCancel(order),
+    ofDispute(order),
     ...refunds.map((refund) => ofRefund(refund, order.tenant)),
     ...deliveries.map(ofDelivery),
   ];
@@ -122,6 +124,17 @@ function ofCancel({ cancelRequest: request, tenant }: OrderDocument): Entry[] {
     ? { Because: causeText(request.cause) }
     : actorOf(request, `Tenant token ${tenant}`);
   return [{ at: request.at, title: 'Cancel requested', tone: 'calm', facts }];
+}
+
+function ofDispute({ dispute, disputeHistory = [], currency }: OrderDocument): Entry[] {
+  if (dispute === null) return [];
+  return disputeHistory.map(({ status, at }) => ({
+    at,
+    title: `Dispute of ${formatMoney(dispute.amount, currency)}: ${status.replaceAll('_', ' ')}`,
+    tone: rulesOutRefunds({ status }) ? 'bad' : 'calm',
+    facts: { Reason: dispute.reason && reasonText(dispute.reason) },
+    details: { ID: dispute.id },
+  }));
 }
 
 function ofStep(name: string, step: StepDocument, warning?: string): Entry[] {
@@ -221,7 +234,10 @@ function withActions(
       ...(one.paidOutside && { Paid: 'Outside the provider' }),
     },
   }));
-  if (isStuck) return [...entries, ...actions];
+  const rejections = [step.retryRejectedAt ?? []]
+    .flat()
+    .map((at): Entry => ({ at, title: `Retry failed: ${name}`, tone: 'bad' }));
+  if (isStuck) return [...entries, ...actions, ...rejections];
   return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];
 }
 

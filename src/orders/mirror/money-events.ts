@@ -92,7 +92,7 @@ function topicsOf(
   }
   if (amountKept === 0) return [...topics, { subject: 'money-kept', state: 'none' }];
   // A refund that was meant to clear it may have been admitted and have failed between two reads.
-  const failures = refunds.filter((one) => one.status === 'cancelled' || one.hasFailedLater);
+  const failures = refunds.filter((one) => one.status === 'cancelled' || one.failedLaterAt);
   const event = { type: 'order.needs_attention', data };
   return [...topics, { subject: 'money-kept', state: String(failures.length), event }];
 }

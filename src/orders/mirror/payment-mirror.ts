@@ -71,7 +71,7 @@ export function createPaymentMirror(
             failedLater.push(refund);
         }
         const current = refunds.map((one) =>
-          failedLater.includes(one) ? { ...one, hasFailedLater: true } : one,
+          failedLater.includes(one) ? { ...one, failedLaterAt: state.now } : one,
         );
         return save(
           tx,

@@ -1,6 +1,8 @@
 import { entriesIn } from '../../domain/added-steps.js';
 import type { ShopStepKind } from '../../domain/added-steps.js';
 import type { Attention } from '../../domain/attention.js';
+import { failedRefundsOf } from '../../domain/failed-refunds.js';
+import type { FailedRefund } from '../../domain/failed-refunds.js';
 import { withoutUnits } from '../../domain/items.js';
 import type { Hold, PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
 import type { CancelCause } from '../../domain/money-gone.js';
@@ -22,6 +24,7 @@ import { DEFAULT_PLAN } from './plan.js';
 import {
   PAYMENT_OF_ORDER,
   paymentIn,
+  refundIdOf,
   refundKeyOf,
   toOwnRefund,
   toRefundRow,
@@ -115,6 +118,7 @@ export interface OrderRow extends OrderRequest {
   readonly money: Money;
   /** The resolves through the provider for which the stored view shows no refund. */
   readonly unpaidResolves: readonly Resolved[];
+  readonly failedRefunds: readonly FailedRefund[];
   readonly partialCapture?: PartialCapture | undefined;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
@@ -148,13 +152,16 @@ export const refundsIn = (row: Columns): readonly RefundRow[] =>
 
 /** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(
-  order: Omit<OrderRow, 'payment' | 'money' | 'returnable' | 'unpaidResolves'>,
+  order: Omit<OrderRow, 'payment' | 'money' | 'returnable' | 'unpaidResolves' | 'failedRefunds'>,
   refunds: readonly RefundRow[],
   payment: PaymentRecord | null,
 ): OrderRow {
   const own = refunds.map(toOwnRefund);
   const money = moneyOf(order, own, payment);
   const unpaidResolves = unpaidResolvesOf(order, own, payment);
+  const failedRefunds = failedRefundsOf(order, own, payment, money, (one) =>
+    refundIdOf(order.id, one),
+  );
   const attention: Attention[] = order.attention.filter(
     (value) => value !== 'money-kept' && value !== 'refund-returned',
   );
@@ -166,7 +173,15 @@ export function withPayment(
     .filter(({ status, input }) => input.restock && status !== 'cancelled')
     .flatMap(({ input }) => input.items ?? items);
   const returnable = order.status === 'confirmed' ? withoutUnits(items, returned) : [];
-  return { ...order, payment, money, unpaidResolves, returnable, attention: attention.sort() };
+  return {
+    ...order,
+    payment,
+    money,
+    unpaidResolves,
+    failedRefunds,
+    returnable,
+    attention: attention.sort(),
+  };
 }
 
 /** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */

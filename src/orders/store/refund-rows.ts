@@ -1,11 +1,12 @@
+import type { AnyRefund } from '../../domain/failed-refunds.js';
 import type { Hold, OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
-import { refundsThatStop, refundUnder, resolveOf } from '../../domain/money-facts.js';
+import { factOfStatus, refundsThatStop, refundUnder, resolveOf } from '../../domain/money-facts.js';
 import type { OrderItem } from '../../domain/order.js';
 import type { ReportedRefund } from '../../domain/payment-contract.js';
 import type { Refund, RefundStatus } from '../../domain/refund.js';
 import { stepKeys } from '../../saga/model/index.js';
 import type { StepRecord } from '../../saga/model/index.js';
-import { columnsOf, toSagaRow } from '../../saga/internal/index.js';
+import { columnsOf, digestOf, toSagaRow } from '../../saga/internal/index.js';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
 import { refundSaga } from '../../workflows/refund-saga.js';
 import { column, derived, mappingOf, optional, required } from './columns.js';
@@ -61,7 +62,14 @@ const PAYMENT = mappingOf<PaymentRecord>({
 
 export function paymentIn(row: Columns): PaymentRecord | null {
   const payment = row['payment'] as Columns | null | undefined;
-  return payment ? PAYMENT.fromRow(payment) : null;
+  if (!payment) return null;
+  const record = PAYMENT.fromRow(payment);
+  const { view, seenAt } = record;
+  const fact = view.dispute && factOfStatus(view.dispute);
+  // Some stored records have the time of their dispute's status only in this column.
+  const changedAt = (payment['dispute_changed_at'] as readonly string[] | null)?.at(-1);
+  if (!fact || fact in seenAt || changedAt === undefined) return record;
+  return { ...record, seenAt: { ...seenAt, [fact]: new Date(changedAt).toISOString() } };
 }
 
 export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
@@ -71,7 +79,7 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   readonly items: readonly OrderItem[];
   /** The order's reference. A row that was read with its order lacks it. */
   readonly reference: string | null;
-  readonly hasFailedLater: boolean;
+  readonly failedLaterAt: Date | undefined;
   readonly failedLaterCode: string | null;
   readonly hold?: Hold | undefined;
   /** The dashboard refunds that keep a stuck refund from being sent. */
@@ -84,13 +92,14 @@ export function toRefundRow(row: Columns): RefundRow {
   const saga = toSagaRow(REFUNDS_TABLE, row);
   const key = refundKeyOf(saga.id);
   const payment = paymentIn(row);
+  const failedLaterAt = row['failed_later_at'] as Date | string | null;
   const refund: RefundRow = {
     ...saga,
     ...PRIVATE_FIELDS.fromRow(row),
     key,
     items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
     reference: (row['order_reference'] ?? null) as string | null,
-    hasFailedLater: row['failed_later_at'] !== null,
+    failedLaterAt: failedLaterAt === null ? undefined : new Date(failedLaterAt),
     failedLaterCode: row['failed_later_code'] as string | null,
     hold: (row['hold'] ?? undefined) as Hold | undefined,
     stoppedBy: [],
@@ -109,8 +118,16 @@ export function refundIdOfKey(key: string | null): string | undefined {
   return refundId !== undefined && key === refundKeyOf(refundId) ? refundId : undefined;
 }
 
-export function refundStatusOf({ status, hasFailedLater }: RefundRow): RefundStatus {
-  if (status === 'cancelled' || hasFailedLater) return 'failed';
+/** The ID that clients see. A refund of the provider gets one that stays the same. */
+export function refundIdOf(orderId: string, refund: AnyRefund): string {
+  if ('key' in refund) return refund.id;
+  const source = [orderId, refund.id, refund.partOf ?? []].flat().join(':');
+  // A restore may have lost the row of a refund that was requested here.
+  return refundIdOfKey(refund.refundKey) ?? `REF-${digestOf(source).slice(0, 32)}`;
+}
+
+export function refundStatusOf({ status, failedLaterAt }: RefundRow): RefundStatus {
+  if (status === 'cancelled' || failedLaterAt) return 'failed';
   return status === 'confirmed' ? 'succeeded' : 'pending';
 }
 
@@ -139,4 +156,5 @@ export const toOwnRefund = (row: RefundRow): OwnRefund => ({
   hold: row.hold,
   inAdditionTo: (moneyStepOf(row)?.interventions ?? []).flatMap(inAdditionToOf),
   createdAt: new Date(row.createdAt),
+  failedAt: row.status === 'cancelled' ? new Date(row.updatedAt) : row.failedLaterAt,
 });

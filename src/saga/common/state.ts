@@ -48,6 +48,11 @@ export interface StepRecord {
   readonly endedAt?: string;
   /** The last error of a call that has not succeeded. */
   readonly lastError?: string;
+  /**
+   * When the last retry of a stuck call was rejected. No workflow stores that, so it comes from the workers' notes.
+   * @internal
+   */
+  readonly retryRejectedAt?: string;
   readonly compensationStartedAt?: string;
   readonly compensationEndedAt?: string;
   readonly compensationLastError?: string;

@@ -3,7 +3,7 @@
  * that a reader needs no query, which Temporal Cloud bills. Notes may be late or lost, so no decision waits for one.
  */
 import { DEADLINE_ERROR, storable } from './protocol.js';
-import { isFinal, withoutStaleErrors } from './state.js';
+import { ERROR_FIELDS, isFinal, withoutStaleErrors } from './state.js';
 import type { SagaStatus, StepRecord } from './state.js';
 
 /** The workers' notes, by step name. */
@@ -49,8 +49,21 @@ export function withNotes(
         lastError: clearest(step.lastError, note.lastError),
         compensationLastError: clearest(step.compensationLastError, note.compensationLastError),
       }),
+      ...(isOpen && rejectedRetryOf(step, note)),
     });
   });
+}
+
+/** A worker notes each rejection of a call that can get stuck. Only one that follows the last retry is news. */
+function rejectedRetryOf(step: StepRecord, note: Partial<StepRecord>): Partial<StepRecord> {
+  const field = step.compensationState === 'stuck' ? 'compensationState' : 'state';
+  const last = step.interventions?.at(-1);
+  const { retryRejectedAt, [ERROR_FIELDS[field]]: error } = note;
+  const isNews =
+    step[field] === 'stuck' &&
+    last?.action === 'retry' &&
+    Date.parse(retryRejectedAt ?? '') >= Date.parse(last.at);
+  return isNews ? defined({ retryRejectedAt, [ERROR_FIELDS[field]]: error }) : {};
 }
 
 /** The workflow knows the error that ended a call, and the notes know those that were retried. A deadline error is the least useful. */

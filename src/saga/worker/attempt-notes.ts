@@ -27,19 +27,17 @@ export function noteOfResult(
     : { compensationState: 'done', compensationEndedAt: at, ...(details && { details }) };
 }
 
-/**
- * Returns a note only for an error that is retried. The workflow stores the others. A move to an overflow queue is noted
- * only after an earlier attempt, whose error would otherwise stay although the call now waits for its turn.
- */
-export function noteOfError(
-  { direction, earlierAttempts = 0 }: StepContext,
-  error: unknown,
-): Note | undefined {
+/** The workflow stores the error that ends a call. It stores none that is retried, and no rejection of an operator's retry. */
+export function noteOfError(context: StepContext, error: unknown): Note | undefined {
   if (!(error instanceof ApplicationFailure)) return undefined;
-  const isRetried = !error.nonRetryable && error.category !== 'BENIGN';
-  const isLimitedRetry =
-    error.type === SAGA_FAILURES.stepLimited && activityInfo().attempt + earlierAttempts > 1;
-  if (!isRetried && !isLimitedRetry) return undefined;
+  const { direction, isForwardOnly, earlierAttempts = 0 } = context;
   const text = errorText(error.message);
-  return direction === 'forward' ? { lastError: text } : { compensationLastError: text };
+  const note = direction === 'forward' ? { lastError: text } : { compensationLastError: text };
+  // The error of an earlier attempt must not stay while the call waits for its turn in an overflow queue.
+  if (error.type === SAGA_FAILURES.stepLimited && activityInfo().attempt + earlierAttempts > 1)
+    return note;
+  if (error.category === 'BENIGN') return undefined;
+  if (!error.nonRetryable) return note;
+  const canGetStuck = direction === 'compensation' || isForwardOnly;
+  return canGetStuck ? { ...note, retryRejectedAt: new Date().toISOString() } : undefined;
 }

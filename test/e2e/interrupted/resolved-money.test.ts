@@ -239,7 +239,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       const { json } = await requestRefund(1_000, 'wait=60');
 
-      const says = new RegExp(`later refund ${String(json['refundId'])} .* may have replaced`);
+      const says = new RegExp(`later refund ${String(json['refundId'])} may have replaced`);
       assert.match((await cli('list-refunds', orderId)).out, says);
       assert.match(await resolve(OUTSIDE), says);
     });
