@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrderSaga } from '../../src/client/index.js';
+import { command, jsonOf } from '../cli/command.js';
 import { ROOT } from '../support/build.js';
 import { blocksOf } from '../support/shell.js';
 import { insertOrder } from '../webhooks/support.js';
@@ -108,6 +109,18 @@ describe('the manual’s recipe for pulling changes', () => {
       (await api.get('/orders?changedFrom=2021-01-01', 'token-b')).json['orders'],
       [],
     );
+  });
+
+  it('is the CLI’s --changed-from', async () => {
+    const env = { ORDER_SAGA_URL: url, ORDER_SAGA_TOKEN: 'token-a' };
+    const list = async (time: string) =>
+      jsonOf(await command(env, ['list', '--json', '--limit', '1', '--changed-from', time]))[
+        'orders'
+      ] as unknown[];
+    await api.post();
+
+    assert.equal((await list('2020-01-01')).length, 1);
+    assert.equal((await list('2200-01-01')).length, 0);
   });
 
   it('takes an empty time as absent, and names the parameter of a wrong one', async () => {

@@ -70,6 +70,7 @@ const withFilters = (command: Command): Command =>
     .option('--reference <text>', 'your own order number')
     .option('--created-from <time>', 'inclusive: 2026-01-31 (UTC) or 2026-01-31T09:30:00Z')
     .option('--created-to <time>', 'inclusive, in the same form')
+    .option('--changed-from <time>', 'only orders placed, changed, refunded or disputed since then')
     .addOption(tenantOption())
     .option('-l, --limit <n>', 'the page size', integer(1, 100), 20)
     .option('--cursor <cursor>', 'the previous page’s nextCursor, with the same filters')

@@ -136,6 +136,7 @@ export interface ListOptions extends AsOperator {
   readonly reference?: string;
   readonly createdFrom?: string;
   readonly createdTo?: string;
+  readonly changedFrom?: string;
   readonly tenant?: string;
   readonly limit?: number;
   readonly cursor?: string;
@@ -158,6 +159,7 @@ export async function list(
     search: text,
     createdFrom,
     createdTo,
+    changedFrom: options.changedFrom,
     tenant,
   };
   // An operator who is not searching gets the orders that need one.
