@@ -15,6 +15,7 @@ import {
 } from '../systems/catalog.js';
 import type { SystemName } from '../systems/catalog.js';
 import { number, paragraph, table } from './markdown.js';
+import { ratioTable } from './ratios.js';
 
 /** The rows of the tables, and their names. */
 const OURS: readonly (readonly [SystemName, string])[] = [
@@ -49,6 +50,8 @@ export function resultsSection({ meta, failures, rows }: Results): string {
         : []),
     ),
     ...(failures.length > 0 ? [failures.map(failureItem).join('\n')] : []),
+    'Each ratio divides a figure of Order Saga by that of another system under the same load:',
+    ratioTable(rows),
     'Latency is p50/p99 in ms, by payment delay and orders in flight:',
     latencyTable(rows),
     paragraph(

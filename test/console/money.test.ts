@@ -97,11 +97,11 @@ describe('what the console says about money', () => {
   it('shows a retry that is rejected again, and counts the unit only once it is back', async () => {
     await place({ items: [{ sku: 'MUG', quantity: 2 }] });
     const path = await stuckRefund({ restock: true, items: [{ sku: 'MUG', quantity: 1 }] });
-    await stack.payment.faults([{ ...REJECT_REFUNDS[0], status: 409 }]);
+    await stack.payment.faults([{ ...REJECT_REFUNDS[0], status: 422 }]);
     await operate(`${path}/retry`, {});
     await open(orderId);
 
-    await sees(page.locator('.stuck'), 'The retry failed on', 'returned 409');
+    await sees(page.locator('.stuck'), 'The retry failed on', 'returned 422');
     await sees(page.locator('.timeline li'), 'Retry failed: Refund of $45.00');
     assert.equal(await page.getByText('A retry was requested').count(), 0);
     const columns = page.getByRole('region', { name: 'Items' }).locator('th');

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { Phase } from '../../../bench/phase.js';
 import { fillPage, PAGE } from '../../../bench/report/page.js';
+import { ratioTable } from '../../../bench/report/ratios.js';
 import { sizingSection } from '../../../bench/report/sizing.js';
 import type { Results, Row } from '../../../bench/results.js';
 import { orders, REPLAYS, shop, SIZING, soldOut } from '../../../bench/systems/catalog.js';
@@ -50,6 +51,18 @@ describe("the benchmark's report:", () => {
     ]).replaceAll('\n', ' ');
 
     assert.match(text, /takes 1\.5 times the CPU of a confirmed one\*\*, or 1\.9 times in local/);
+  });
+
+  it('divides Order Saga by each other system under the same load, within a round', () => {
+    const text = ratioTable([
+      row('ours', orders(0, 100), { perSecond: 20 }),
+      row('ours', orders(0, 100), { perSecond: 900, round: 2 }),
+      row('bare', orders(0, 100), { perSecond: 25 }),
+      row('dbos', orders(0, 100), { perSecond: 100 }),
+      row('restate', orders(400, 100), { perSecond: 100 }),
+    ]);
+
+    assert.match(text, /Orders\/s at 0 ms, 100 \| 0\.80 \| – \| 0\.20 \| – \|/);
   });
 
   it('shows a failure beside the other results, and replaces only the generated parts', () => {
