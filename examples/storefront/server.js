@@ -44,7 +44,9 @@ async function checkout({ key, cart, paymentMethod }) {
   };
   try {
     const result = await shop.orders.place(order, { idempotencyKey: key, waitSeconds: 3 });
-    return result.status === 'processing' ? ((await failureOf(result)) ?? result) : result;
+    // An order with a next action has not failed, and reading it would cost a second read at Stripe.
+    if (result.status !== 'processing' || result.nextAction) return result;
+    return (await failureOf(result)) ?? result;
   } catch (error) {
     // A page that was left open for days repeats its attempt after the response has expired.
     if (error.type === 'idempotency-key-expired')
@@ -58,14 +60,21 @@ async function checkout({ key, cart, paymentMethod }) {
 
 /**
  * An order stays open until its refund is paid, which can take days. But once it compensates, it can no longer be
- * confirmed, so the customer need not wait. It has no `reason` yet, so its rejected step tells why.
+ * confirmed, so the customer need not wait. It has no `reason` yet, so its steps tell why.
  */
 async function failureOf({ orderId }) {
-  const { status, steps, failure } = await shop.orders.get(orderId);
-  if (status !== 'compensating' && status !== 'needs_attention') return undefined;
-  const rejected = steps.find(({ state }) => state === 'refused')?.name;
-  const reason = { payment: 'payment-declined', inventory: 'out-of-stock' }[rejected];
-  return { status: 'failed', orderId, reason, ...failure };
+  const order = await shop.orders.get(orderId);
+  if (order.status !== 'compensating' && order.status !== 'needs_attention') return undefined;
+  return { status: 'failed', orderId, reason: reasonOf(order), ...order.failure };
+}
+
+function reasonOf({ steps, cancelRequest }) {
+  const step = (name) => steps.find((one) => one.name === name) ?? {};
+  if (step('inventory').state === 'refused') return 'out-of-stock';
+  if ([step('payment').state, step('capture').state].includes('refused')) return 'payment-declined';
+  // A wait for the bank that ends without a result was cancelled, or has expired.
+  const { state, waitingSince } = step('payment');
+  return state === 'unknown' && waitingSince && !cancelRequest ? 'payment-expired' : undefined;
 }
 
 /** Only whoever has the order's key can cancel it. */

@@ -1,21 +1,51 @@
 /** The page: the shelf, the bag and the messages. checkout.js has the retry rules. */
-import { beginAttempt, finish, forgetAttempt, pause, savedAttempt, send } from './checkout.js';
+import {
+  beginAttempt,
+  finish,
+  forgetOutcome,
+  pause,
+  resumeAttempt,
+  savedAttempt,
+  savedOutcome,
+  send,
+} from './checkout.js';
+import { explainFailure } from './failures.js';
 import { demoPayments, stripePayments } from './payments.js';
 
 const $ = (selector, root = document) => root.querySelector(selector);
-const { products, currency, maxQuantity, stripe } = await (await fetch('/api/shop')).json();
+const { products, currency, maxQuantity, stripe } = await loadShop();
 const dollars = new Intl.NumberFormat('en-US', { style: 'currency', currency });
 const money = (cents) => dollars.format(cents / 100);
 
-let cart = JSON.parse(sessionStorage.getItem('cart')) ?? {};
-const soldOut = new Set();
+// The demo's bank adds this to the order's returnUrl.
+const returnedOrderId = new URLSearchParams(location.search).get('orderId');
+if (returnedOrderId) resumeAttempt(returnedOrderId);
+history.replaceState(null, '', '/');
+
+let cart = savedAttempt()?.cart ?? JSON.parse(sessionStorage.getItem('cart')) ?? {};
+/** By SKU, a quantity that was out of stock. Only the customer changes the bag, so Pay waits until it has fewer. */
+const tooMany = {};
 let payments;
+/** Defined while the page waits for the payment method. */
+let collecting;
 /** What the customer must do for a pending payment, such as 3-D Secure. */
 let nextAction;
 /** Set by a click on Pay. After a reload or the Back button, the customer decides whether to go to the bank. */
 let actsAtOnce = false;
+let isCancelling = false;
 
-const total = () => products.reduce((sum, { sku, price }) => sum + price * (cart[sku] ?? 0), 0);
+const totalOf = (cart) =>
+  products.reduce((sum, { sku, price }) => sum + price * (cart[sku] ?? 0), 0);
+const isShort = (sku) => cart[sku] >= tooMany[sku];
+
+async function loadShop() {
+  for (let round = 0; ; round++) {
+    const { error, ...shop } = await send('/api/shop');
+    $('#load-error').textContent = error ? `We could not load the shop. ${error} Retrying…` : '';
+    if (!error) return shop;
+    await pause(round);
+  }
+}
 
 const views = products.map((product) => {
   const { sku, name, note, price } = product;
@@ -37,34 +67,43 @@ const views = products.map((product) => {
 function change(sku, by) {
   cart[sku] = (cart[sku] ?? 0) + by;
   if (cart[sku] === 0) delete cart[sku];
+  forgetOutcome();
   say();
   render();
 }
 
 function render() {
   sessionStorage.setItem('cart', JSON.stringify(cart));
-  const isPaying = savedAttempt() !== null;
+  const isPaying = savedAttempt() !== null || collecting !== undefined;
+  const total = totalOf(cart);
   for (const { sku, name, price, card, line } of views) {
     const quantity = cart[sku] ?? 0;
+    const isSoldOut = tooMany[sku] === 1;
     const add = $('button', card);
-    add.textContent = soldOut.has(sku) ? 'Sold out' : 'Add to bag';
+    add.textContent = isSoldOut ? 'Sold out' : 'Add to bag';
     add.ariaLabel = `${add.textContent}: ${name}`;
-    add.disabled = isPaying || soldOut.has(sku) || quantity === maxQuantity;
+    add.disabled = isPaying || isSoldOut || quantity === maxQuantity;
     line.hidden = quantity === 0;
     $('.name', line).textContent = `${quantity} × ${name}`;
+    $('.stock', line).textContent = isSoldOut ? 'Sold out' : `Fewer than ${tooMany[sku]} left`;
+    $('.stock', line).hidden = !isShort(sku);
     $('.price', line).textContent = money(price * quantity);
     $('button', line).disabled = isPaying;
   }
   $('#count').textContent = Object.values(cart).reduce((sum, quantity) => sum + quantity, 0);
-  $('#empty').hidden = total() > 0;
-  $('#total').textContent = money(total());
+  $('#checkout').hidden = false;
+  $('#empty').hidden = total > 0;
+  $('#total').textContent = money(total);
   $('#form').hidden = nextAction !== undefined;
-  $('#approval').hidden = nextAction === undefined;
   $('#payment').disabled = isPaying;
   // It stays enabled during a payment, to show that a second click is harmless.
-  $('#pay').disabled = total() === 0 || payments === undefined;
-  $('#pay').textContent = isPaying ? 'Paying…' : total() > 0 ? `Pay ${money(total())}` : 'Pay';
-  if (total() > 0) payments?.setAmount(total());
+  $('#pay').disabled = !payments || total === 0 || Object.keys(cart).some(isShort);
+  $('#pay').textContent = isPaying ? 'Paying…' : total > 0 ? `Pay ${money(total)}` : 'Pay';
+  $('#approval').hidden = nextAction === undefined;
+  $('#approve').disabled = !payments || isCancelling;
+  $('#cancel').disabled = isCancelling;
+  $('#cancel').textContent = isCancelling ? 'Cancelling…' : 'Cancel the payment';
+  if (total > 0) payments?.setAmount(total);
 }
 
 function say(tone, ...lines) {
@@ -77,103 +116,122 @@ function say(tone, ...lines) {
   if (lines.length > 0) status.scrollIntoView({ block: 'nearest' });
 }
 
-async function pay(attempt) {
-  say('wait', 'Placing your order…');
-  render();
-  const result = await finish(attempt, showWait);
-  if (result === undefined) return;
-  forgetAttempt();
+/** Asks for the order now, and then less and less often until it has ended. */
+async function followOrder() {
+  const outcome = await finish(showWait);
+  if (outcome === undefined) return;
   nextAction = undefined;
-  if (result.status === 'confirmed') void showReceipt(result.orderId);
-  else showFailure(result);
+  isCancelling = false;
+  $('#approval-error').textContent = '';
+  showOutcome(outcome);
+  // If Pay kept the focus, a second Enter would order again before the customer has read this.
+  $('#status').focus();
+}
+
+function showPlacing() {
+  say('wait', 'Placing your order…');
   render();
 }
 
-async function showWait(result) {
-  nextAction = result.nextAction ?? undefined;
+function showWait(result) {
+  // A poll that fails says nothing about the payment, so the customer keeps the buttons.
+  if (!result.error) nextAction = result.nextAction;
   if (nextAction) say('wait', 'Your bank needs your approval', 'Nothing is charged until then.');
   else say('wait', 'Still working on your order', 'You can reload. You will not pay twice.');
   render();
-  if (!nextAction || !actsAtOnce) return;
-  actsAtOnce = false;
-  await payments.act(nextAction);
+  if (nextAction && actsAtOnce) void goToBank();
 }
 
-async function showReceipt(orderId) {
-  const receipt = [`Thank you! You paid ${money(total())}.`, orderId];
-  cart = {};
+function showOutcome(outcome) {
+  if (outcome.status === 'confirmed') {
+    cart = {};
+    void showReceipt(outcome);
+  } else {
+    for (const sku of outcome.skus ?? []) tooMany[sku] = outcome.cart[sku];
+    say('bad', ...explainFailure(outcome, products));
+  }
+  render();
+}
+
+async function showReceipt({ orderId, cart }) {
+  const receipt = [`Thank you! You paid ${money(totalOf(cart))}.`, orderId];
   say('good', ...receipt, 'Waiting for the warehouse…');
   const isShown = () => $('#status').textContent.includes(orderId);
-  while (isShown()) {
+  for (let round = 0; isShown(); round++) {
     const { isPacking } = await send('/api/parcel', { orderId });
     if (isPacking && isShown())
       return say('good', ...receipt, 'Webhook verified. We are packing your order.');
-    await pause(1000);
+    await pause(round);
   }
 }
 
-function showFailure({ status, reason, declineCode, skus = [], detail }) {
-  if (status === 'rejected') return say('bad', 'We could not place your order', detail);
-  // A failed order is still returning the money, and a resolved one has left that to an operator.
-  const isOwed = status === 'failed' || reason === 'resolved-by-operator';
-  const payment = (settled) => (isOwed ? 'Any payment is on its way back to you.' : settled);
-  if (reason === 'payment-declined') {
-    const why = {
-      insufficient_funds: 'The card has insufficient funds.',
-      authentication_failed: 'Your bank did not get your approval.',
-      payment_intent_authentication_failure: 'Your bank did not get your approval.',
-    }[declineCode];
-    const text = why ?? payment('Nothing was charged.');
-    return say('bad', 'Your card was declined', `${text} Try another card.`);
-  }
-  if (reason !== 'out-of-stock') {
-    const text = payment('Nothing stays charged.');
-    return say('bad', 'Your order was cancelled', `${text} You can try again.`);
-  }
-  const gone = products.filter(({ sku }) => skus.includes(sku));
-  for (const { sku } of gone) {
-    // With a larger quantity, some may be left.
-    if (cart[sku] === 1) soldOut.add(sku);
-    delete cart[sku];
-  }
-  const names = gone.map(({ name }) => name).join(', ') || 'an item';
-  const text = payment('Your payment was returned.');
-  say('bad', `Out of stock: ${names}`, `${text} Check your bag, and pay again.`);
-}
-
-$('#form').onsubmit = async (event) => {
+async function pay(event) {
   event.preventDefault();
+  actsAtOnce = true;
   try {
-    actsAtOnce = true;
-    await pay(savedAttempt() ?? (await newAttempt()));
+    if (!savedAttempt()) await newAttempt();
   } catch (error) {
     say('bad', error.message);
+    return render();
   }
-};
+  showPlacing();
+  await followOrder();
+}
 
 /** Two clicks share one wait for the payment method. Otherwise the slower one could start after the order has ended. */
-let collecting;
-const newAttempt = () =>
-  (collecting ??= payments
+function newAttempt() {
+  collecting ??= payments
     .collect()
     .then((paymentMethod) => beginAttempt(cart, paymentMethod))
-    .finally(() => (collecting = undefined)));
+    .finally(() => (collecting = undefined));
+  render();
+  return collecting;
+}
 
-// The first click of a double click may have ended already, and a sold-out item has then changed the bag.
+async function goToBank() {
+  actsAtOnce = false;
+  $('#approval-error').textContent = '';
+  await payments.act(nextAction).catch((error) => {
+    $('#approval-error').textContent = `We could not open your bank. ${error.message}`;
+  });
+  await followOrder();
+}
+
+async function cancel() {
+  isCancelling = true;
+  $('#approval-error').textContent = '';
+  render();
+  const { error } = await send('/api/cancel', savedAttempt());
+  if (error && savedAttempt()) {
+    isCancelling = false;
+    $('#approval-error').textContent = `We could not cancel the payment. ${error} Try again.`;
+    render();
+  }
+  await followOrder();
+}
+
+$('#form').onsubmit = pay;
+// The first click of a double click may have been declined already.
 $('#pay').onclick = (event) => {
   if (event.detail > 1 && !savedAttempt()) event.preventDefault();
 };
-$('#approve').onclick = () => payments.act(nextAction);
-$('#cancel').onclick = () => send('/api/cancel', savedAttempt());
+$('#approve').onclick = goToBank;
+$('#cancel').onclick = cancel;
+// The customer may have approved the payment in another tab, or in the bank's app.
+document.onvisibilitychange = () => document.hidden || followOrder();
 
-history.replaceState(null, '', '/');
 render();
+if (savedAttempt()) showPlacing();
+else if (returnedOrderId)
+  say('wait', 'You ordered in another browser', 'Go back to it to see how your order ended.');
+else if (savedOutcome()) showOutcome(savedOutcome());
+void followOrder();
+
 try {
   // The Payment Element needs an amount, also for an empty bag.
-  const amount = total() || products[0].price;
+  const amount = totalOf(cart) || products[0].price;
   payments = stripe ? await stripePayments(stripe, currency, amount) : demoPayments();
 } catch (error) {
-  say('bad', error.message);
+  $('#load-error').textContent = `${error.message} Reload the page to pay.`;
 }
 render();
-if (savedAttempt()) await pay(savedAttempt());

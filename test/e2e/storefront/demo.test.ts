@@ -7,12 +7,15 @@ import { startBrowser } from '../../console/browser.js';
 import { checkPage } from '../../console/page.js';
 import { ROOT } from '../../support/build.js';
 import { createProject } from '../../support/packages.js';
+import { execute } from '../../support/process.js';
 import { blocksOf, moved, openShell } from '../../support/shell.js';
 import { until } from '../../support/until.js';
 import { OFFLINE, startShop, visit } from './shop.js';
 import type { Customer, Shop } from './shop.js';
 
 const MUG = 'Stoneware mug';
+const DRIPPER = 'Clay dripper';
+const KETTLE = 'Gooseneck kettle';
 
 describe('the storefront on the demo provider', function () {
   this.timeout(300_000);
@@ -51,10 +54,17 @@ describe('the storefront on the demo provider', function () {
 
   describe('in Chromium', () => {
     let customer: Customer;
-    const payWith = async (card: string): Promise<void> => {
-      await customer.page.getByLabel(card).check();
-      await customer.pay();
-    };
+    const payWith = (card: string): Promise<void> => customer.payWith(card);
+
+    /** Starts a payment that needs 3-D Secure, and goes back to the shop. @returns the URL of the bank's page. */
+    async function leaveBank(): Promise<string> {
+      await payWith('A card with 3-D Secure');
+      await customer.button('Approve').waitFor();
+      const url = customer.page.url();
+      await customer.page.goBack();
+      await customer.reads('Your bank needs your approval');
+      return url;
+    }
 
     beforeEach(async () => {
       customer = await visit(browser, shop);
@@ -99,6 +109,58 @@ describe('the storefront on the demo provider', function () {
       assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
     });
 
+    it('shows the receipt again after a reload, until the next purchase begins', async () => {
+      const { page, add, pay, reads, button } = customer;
+      await pay();
+      await reads('You paid $24.00');
+
+      await page.reload();
+
+      const orders = await shop.newOrders();
+      assert.equal(orders.length, 1);
+      await reads('You paid $24.00', orders[0]!.orderId);
+      await add('House beans');
+      await page.reload();
+      await button('Pay $16.50').waitFor();
+      assert.equal(await page.getByRole('status').textContent(), '');
+    });
+
+    it('shows the receipt in both tabs if the bank returns to another one', async () => {
+      const tab = await customer.openTab(await leaveBank());
+
+      await tab.button('Approve').click();
+
+      const orders = await shop.newOrders();
+      assert.equal(orders.length, 1);
+      await tab.reads('You paid $24.00', orders[0]!.orderId);
+      await customer.reads('You paid $24.00', orders[0]!.orderId);
+    });
+
+    it('brings the bag along if the bank declines in another tab', async () => {
+      const tab = await customer.openTab(await leaveBank());
+
+      await tab.button('Decline').click();
+
+      await tab.reads('Your bank did not get your approval');
+      await tab.pay();
+      await tab.reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), ['payment-declined', 'confirmed, charge 2400']);
+    });
+
+    it('shows nothing of an order to another browser that has its return URL', async () => {
+      await payWith('A card with 3-D Secure');
+      await customer.button('Approve').click();
+      await customer.reads('You paid $24.00');
+      const { orderId } = (await shop.newOrders())[0]!;
+      const stranger = await visit(browser, shop);
+
+      await stranger.page.goto(`${shop.url}?orderId=${orderId}`);
+
+      await stranger.reads('You ordered in another browser');
+      assert.doesNotMatch(await stranger.page.locator('#checkout').innerText(), /ORD-|mug|24/);
+      await stranger.leave();
+    });
+
     it('keeps its key after a proxy’s 502', async () => {
       await customer.page.route(
         '**/api/checkout',
@@ -125,15 +187,33 @@ describe('the storefront on the demo provider', function () {
       assert.deepEqual(await outcomes(), ['payment-declined', 'confirmed, charge 2400']);
     });
 
-    it('names a sold-out item, returns the money, and sells the rest', async () => {
-      const { add, pay, reads, button } = customer;
-      await add('Clay dripper');
-      await pay();
-      await reads('Out of stock: Clay dripper');
-      assert.ok(await button('Sold out: Clay dripper').isDisabled());
+    it('places one order if Enter is pressed again after a decline', async () => {
+      const { page, button, reads } = customer;
+      await page.getByLabel('A card that is declined').check();
+      await button('Pay $24.00').press('Enter');
+      await reads('Your card was declined');
 
-      await pay();
+      await page.keyboard.press('Enter');
 
+      assert.match(await page.getByRole('status').innerText(), /Your card was declined/);
+      assert.deepEqual(await outcomes(), ['payment-declined']);
+    });
+
+    it('names a sold-out item, and sells the rest only once the customer has removed it', async () => {
+      const { page, add, remove, pay, reads, button } = customer;
+      await add(DRIPPER);
+      await button('Pay $56.00').press('Enter');
+      await reads(`Out of stock: ${DRIPPER}`);
+
+      await page.keyboard.press('Enter');
+      await page.reload();
+
+      await reads(`Out of stock: ${DRIPPER}`, 'Remove it from your bag');
+      assert.ok(await button(`Sold out: ${DRIPPER}`).isDisabled());
+      assert.ok(await button('Pay $56.00').isDisabled());
+      await checkPage(page, 'storefront-sold-out');
+      await remove(DRIPPER);
+      await pay();
       await reads('You paid $24.00');
       assert.deepEqual(await outcomes(), [
         'out-of-stock, charge 5600, refund 5600',
@@ -141,16 +221,52 @@ describe('the storefront on the demo provider', function () {
       ]);
     });
 
+    it('does not ask to pay again if the only item is sold out', async () => {
+      const { page, add, remove, pay, reads, button } = customer;
+      await remove(MUG);
+      await add(DRIPPER);
+
+      await pay();
+
+      await reads(`Out of stock: ${DRIPPER}`);
+      assert.doesNotMatch(await page.getByRole('status').innerText(), /again/);
+      assert.ok(await button('Pay $32.00').isDisabled());
+      assert.deepEqual(await outcomes(), ['out-of-stock, charge 3200, refund 3200']);
+    });
+
+    it('keeps three kettles in the bag if two are left, and sells those two', async () => {
+      const { page, add, remove, pay, reads, button } = customer;
+      const command = ['bin/order-saga.js', 'stock', 'set', 'KETTLE', '2', '--available'];
+      await execute(process.execPath, command, { cwd: ROOT, env: shop.env });
+      for (let count = 0; count < 3; count++) await add(KETTLE);
+
+      await pay();
+
+      await reads(`fewer than 3 × ${KETTLE}`, 'Lower the quantity');
+      await checkPage(page, 'storefront-too-many');
+      await remove(MUG);
+      await page.getByText('Fewer than 3 left').waitFor();
+      assert.ok(await button('Pay $204.00').isDisabled());
+      await remove(KETTLE);
+      await pay();
+      await reads('You paid $136.00');
+      assert.deepEqual(await outcomes(), [
+        'out-of-stock, charge 22800, refund 22800',
+        'confirmed, charge 13600',
+      ]);
+    });
+
     it('tells of a sold-out item while its refund is pending, and sells the rest meanwhile', async () => {
-      const { page, add, reads } = customer;
+      const { page, add, remove, reads } = customer;
       const card = `document.querySelector('[name=card]').value`;
-      await add('Clay dripper');
+      await add(DRIPPER);
       await page.evaluate(`${card} = 'pm_refund_pending'`);
       await customer.pay();
-      await reads('Out of stock: Clay dripper', 'on its way back');
+      await reads(`Out of stock: ${DRIPPER}`, 'on its way back');
       await checkPage(page, 'storefront-refund-pending');
 
       await page.evaluate(`${card} = 'pm_ok'`);
+      await remove(DRIPPER);
       await add('House beans');
       await customer.pay();
 
@@ -193,6 +309,39 @@ describe('the storefront on the demo provider', function () {
 
       await reads('Your order was cancelled');
       assert.deepEqual(await outcomes(), ['payment-declined', 'order-cancelled, void 0']);
+    });
+
+    it('says that a cancel has failed, and lets the customer try again', async () => {
+      const { page, button, reads, isAlerted } = customer;
+      await leaveBank();
+      await page.route('**/api/*', (route) => route.abort());
+      const pollFailed = page.waitForEvent('requestfailed', (one) =>
+        one.url().endsWith('/checkout'),
+      );
+
+      await button('Cancel the payment').click();
+
+      await pollFailed;
+      await isAlerted('We could not cancel the payment', 'could not be reached');
+      await checkPage(page, 'storefront-cancel-failed');
+      assert.ok(await button('Cancel the payment').isEnabled());
+      await page.unroute('**/api/*');
+      await button('Cancel the payment').click();
+      await reads('Your order was cancelled');
+      assert.deepEqual(await outcomes(), ['order-cancelled, void 0']);
+    });
+
+    it('says why the shop does not load, and opens once it does', async () => {
+      const { page, button, isAlerted } = customer;
+      await page.route('**/api/shop', (route) => route.fulfill({ status: 502, body: 'Bad' }));
+
+      await page.reload();
+
+      await isAlerted('We could not load the shop', 'error 502');
+      await checkPage(page, 'storefront-not-loaded');
+      await page.unroute('**/api/shop');
+      await button('Pay $24.00').waitFor();
+      assert.equal(await page.getByText('We could not load').count(), 0);
     });
   });
 

@@ -60,21 +60,39 @@ export async function visit(
 ) {
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
   context.setDefaultTimeout(45_000);
-  const page = await context.newPage();
   const errors: Error[] = [];
-  page.on('pageerror', (error) => errors.push(error));
+  context.on('weberror', (event) => errors.push(event.error()));
+  const page = await context.newPage();
   await prepare?.(page);
   await page.goto(shop.url);
-  const button = (name: string | RegExp) => page.getByRole('button', { name });
   return {
-    page,
-    button,
-    add: (name: string) => button(`Add to bag: ${name}`).click(),
-    pay: () => button(/^Pay \$/).click(),
-    reads: (...texts: string[]) => sees(page.getByRole('status'), ...texts),
+    ...actionsOn(page),
+    async openTab(url: string) {
+      const tab = await context.newPage();
+      await tab.goto(url);
+      return actionsOn(tab);
+    },
     async leave(): Promise<void> {
       await context.close();
       assert.deepEqual(errors, []);
     },
+  };
+}
+
+function actionsOn(page: Page) {
+  const button = (name: string | RegExp) => page.getByRole('button', { name });
+  const pay = () => button(/^Pay \$/).click();
+  return {
+    page,
+    button,
+    add: (name: string) => button(`Add to bag: ${name}`).click(),
+    remove: (name: string) => button(`Remove one ${name}`).click(),
+    pay,
+    async payWith(card: string): Promise<void> {
+      await page.getByLabel(card).check();
+      await pay();
+    },
+    reads: (...texts: string[]) => sees(page.getByRole('status'), ...texts),
+    isAlerted: (...texts: string[]) => sees(page.getByRole('alert'), ...texts),
   };
 }

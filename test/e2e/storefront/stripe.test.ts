@@ -3,6 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import { startFakeStripe } from '../../support/fake-stripe/server.js';
 import type { FakeStripe } from '../../support/fake-stripe/server.js';
 import { startBrowser } from '../../console/browser.js';
+import { until } from '../../support/until.js';
 import { startShop, visit } from './shop.js';
 import type { Shop } from './shop.js';
 
@@ -24,6 +25,29 @@ const STRIPE_JS = `window.Stripe = () => ({
   createConfirmationToken: async ({ elements }) => ({ confirmationToken: { id: await tokenize(elements.options) } }),
   handleNextAction: ({ clientSecret }) => authenticate(clientSecret),
 });`;
+
+/** Runs the page's timers at once, and adds up their delays. */
+const SKIP_PAUSES = `{
+  const later = setTimeout;
+  window.waitedMs = 0;
+  window.setTimeout = (run, ms = 0) => waitedMs < 1_800_000 && later(() => ((waitedMs += ms), run()));
+}`;
+
+interface StripeJs {
+  readonly tokenize: (options: ElementsOptions) => unknown;
+  readonly authenticate?: (secret: string) => unknown;
+}
+
+async function standIn(
+  page: Page,
+  { tokenize, authenticate = () => ({}) }: StripeJs,
+): Promise<void> {
+  await page.route('https://js.stripe.com/**', (route) =>
+    route.fulfill({ contentType: 'text/javascript', body: STRIPE_JS }),
+  );
+  await page.exposeFunction('tokenize', tokenize);
+  await page.exposeFunction('authenticate', authenticate);
+}
 
 describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js', function () {
   this.timeout(300_000);
@@ -52,21 +76,17 @@ describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js
       'pm_card_authenticationRequired',
     ];
     let options: ElementsOptions | undefined;
-    const standIn = async (page: Page): Promise<void> => {
-      await page.route('https://js.stripe.com/**', (route) =>
-        route.fulfill({ contentType: 'text/javascript', body: STRIPE_JS }),
-      );
-      await page.exposeFunction('tokenize', (given: ElementsOptions) => {
-        options = given;
-        return stripe.account.createToken(cards.shift()!, {
-          isManual: given.captureMethod === 'manual',
-        });
-      });
-      await page.exposeFunction('authenticate', (secret: string) =>
-        stripe.account.settle(secret.split('_secret')[0]!, true),
-      );
-    };
-    const { add, pay, reads, leave } = await visit(browser, shop, standIn);
+    const { add, pay, reads, leave } = await visit(browser, shop, (page) =>
+      standIn(page, {
+        tokenize: (given) => {
+          options = given;
+          return stripe.account.createToken(cards.shift()!, {
+            isManual: given.captureMethod === 'manual',
+          });
+        },
+        authenticate: (secret) => stripe.account.settle(secret.split('_secret')[0]!, true),
+      }),
+    );
     await add('Gooseneck kettle');
 
     await pay();
@@ -84,6 +104,57 @@ describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js
       [options?.amount, options?.currency, options?.allowedPaymentMethodTypes],
       [Number(params['amount']), params['currency'], types.map(([, type]) => type)],
     );
+    await leave();
+  });
+
+  it('keeps the bag as it is while Stripe.js makes the token', async () => {
+    let isReleased = false;
+    const tokenize = async () => {
+      await until(() => isReleased);
+      return stripe.account.createToken('pm_card_visa', { isManual: true });
+    };
+    const { add, pay, reads, button, leave } = await visit(browser, shop, (page) =>
+      standIn(page, { tokenize }),
+    );
+    await add('Stoneware mug');
+
+    await pay();
+
+    const isLocked = await button('Add to bag: House beans').isDisabled();
+    isReleased = true;
+    assert.ok(isLocked);
+    await reads('You paid $24.00');
+    await leave();
+  });
+
+  it('says that Stripe.js did not load, also after the bag has changed', async () => {
+    const { page, add, isAlerted, leave } = await visit(browser, shop, (opened) =>
+      opened.route('https://js.stripe.com/**', (route) => route.abort()),
+    );
+    await page.getByText('Stripe.js could not be loaded').waitFor();
+
+    await add('Stoneware mug');
+
+    await isAlerted('Stripe.js could not be loaded');
+    await leave();
+  });
+
+  it('makes fewer than 100 reads at Stripe in a tab that waits for 30 minutes', async () => {
+    const tokenize = () =>
+      stripe.account.createToken('pm_card_authenticationRequired', { isManual: true });
+    const { page, add, pay, leave } = await visit(browser, shop, async (opened) => {
+      await standIn(opened, { tokenize });
+      await opened.addInitScript(SKIP_PAUSES);
+    });
+    await add('Stoneware mug');
+    const before = stripe.requests.length;
+    const reads = (): number =>
+      stripe.requests.slice(before).filter(({ operation }) => operation === 'retrieve').length;
+
+    await pay();
+
+    await until(async () => reads() >= 100 || (await page.evaluate('waitedMs >= 1_800_000')));
+    assert.ok(reads() > 0 && reads() < 100, `${reads()} reads`);
     await leave();
   });
 });
