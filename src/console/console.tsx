@@ -9,15 +9,16 @@ import { OrderPage } from './order/order-page.js';
 import { Playground } from './playground/playground.js';
 import { LINKS, useRoute } from './route.js';
 import { API_BASE, shopOf } from './shop.js';
-import { callerText, rejections, TokenForm, tokenOf, useSession } from './tokens.js';
+import { callerText, TokenForm, tokenOf, useSession } from './tokens.js';
 import type { Tokens } from './tokens.js';
 import { keepTextsTranslatable } from './translatable.js';
 
 function Console() {
   const session = useSession();
   const [isEditing, setEditing] = useState(false);
-  const { tokens } = session;
-  const isSignedIn = tokens !== undefined && tokenOf(tokens) !== '';
+  const { tokens, rejections = '' } = session ?? {};
+  const isSignedIn = tokens !== undefined;
+  const hasForm = isEditing || !isSignedIn || rejections !== '';
   return (
     <>
       <header>
@@ -28,15 +29,20 @@ function Console() {
         {isSignedIn && <span class="caller quiet">{callerText(tokens.caller)}</span>}
         <a href={`${API_BASE}/docs`}>API reference</a>
         {isSignedIn && (
-          <button type="button" aria-expanded={isEditing} onClick={() => setEditing(!isEditing)}>
-            Tokens
-          </button>
+          <span class="session">
+            <button type="button" aria-expanded={hasForm} onClick={() => setEditing(!isEditing)}>
+              Tokens
+            </button>
+            <button type="button" onClick={session?.signOut}>
+              Sign out
+            </button>
+          </span>
         )}
       </header>
       <main>
-        {tokens !== undefined && !isSignedIn && <h1>Sign in</h1>}
-        <Failure text={rejections(session)} />
-        {tokens !== undefined && (isEditing || !isSignedIn) && (
+        {session !== undefined && !isSignedIn && <h1>Sign in</h1>}
+        <Failure text={rejections} />
+        {session !== undefined && hasForm && (
           <TokenForm session={session} onDone={() => setEditing(false)} />
         )}
         {isSignedIn && <Pages tokens={tokens} />}

@@ -1,6 +1,6 @@
 import type { TargetedEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { shopOf } from './shop.js';
+import { onRejectedToken, shopOf } from './shop.js';
 import { useSessionState } from './session-state.js';
 
 /** An empty string stands for no token. */
@@ -26,7 +26,8 @@ export interface Tokens extends Entered {
 const KINDS = ['tenant', 'operator'] as const;
 
 /** The public tokens of `npm start`. */
-const DEFAULTS: Entered = { tenant: 'demo-token', operator: 'ops-token' };
+const DEMO: Entered = { tenant: 'demo-token', operator: 'ops-token' };
+const NONE: Entered = { tenant: '', operator: '' };
 
 /** The token for actions that both kinds allow. The name of an operator's token is recorded. */
 export const tokenOf = ({ tenant, operator }: Entered): string => operator || tenant;
@@ -40,32 +41,77 @@ export const canSetFaults = (tokens: Tokens): boolean =>
   canOperate(tokens) && tokens.caller.tenant === null;
 
 export interface Session {
-  readonly entered: Entered;
-  /** The entered tokens without those that the API rejects. Undefined until they are checked. */
+  /** The accepted tokens. Undefined if there are none. */
   readonly tokens: Tokens | undefined;
+  /** What the form begins with. It never holds a rejected token. */
+  readonly prefilled: Entered;
+  /** Names the tokens that the user has entered and the API rejects. Empty if there are none. */
+  readonly rejections: string;
   readonly enter: (tokens: Entered) => void;
+  readonly signOut: () => void;
 }
 
-export function useSession(): Session {
-  const [entered, enter] = useSessionState<Entered>('order-desk-tokens', DEFAULTS);
-  const [checked, setChecked] = useState<{ readonly of: Entered; readonly tokens: Tokens }>();
+/** The owners of the tokens that the API accepts, by token. */
+type Callers = ReadonlyMap<string, Caller>;
+
+/** A new tab signs in with the demo tokens, if they work. @returns undefined until the tokens are checked. */
+export function useSession(): Session | undefined {
+  const [entered, enter] = useSessionState<Entered | null>('order-desk-tokens', null);
+  const isSignedOut = entered !== null && tokenOf(entered) === '';
+  const candidates = entered === null || isSignedOut ? DEMO : entered;
+  const callers = useCallers(candidates);
+  if (callers === undefined) return undefined;
+
+  const ifAccepted = (token: string): string => (callers.has(token) ? token : '');
+  const accepted = {
+    tenant: ifAccepted(candidates.tenant),
+    operator: ifAccepted(candidates.operator),
+  };
+  const caller = isSignedOut ? undefined : callers.get(tokenOf(accepted));
+  return {
+    tokens: caller && { ...accepted, caller },
+    prefilled: accepted,
+    rejections: KINDS.filter((kind) => entered?.[kind] && accepted[kind] === '')
+      .map((kind) => `The API rejected the ${kind} token.`)
+      .join(' '),
+    enter,
+    signOut() {
+      // Stored requests hold tokens and customers' data too.
+      sessionStorage.clear();
+      enter(NONE);
+    },
+  };
+}
+
+/** Checks the tokens, and drops one as soon as any request finds it revoked. */
+function useCallers(tokens: Entered): Callers | undefined {
+  const [checked, setChecked] = useState<{ readonly of: Entered; readonly callers: Callers }>();
   useEffect(() => {
     let isCurrent = true;
-    void check(entered).then((tokens) => isCurrent && setChecked({ of: entered, tokens }));
+    void check(tokens).then((callers) => isCurrent && setChecked({ of: tokens, callers }));
+    const stopListening = onRejectedToken((token) =>
+      setChecked((last) => last && { ...last, callers: without(last.callers, token) }),
+    );
     return () => {
       isCurrent = false;
+      stopListening();
     };
-  }, [entered]);
-  return { entered, tokens: checked?.of === entered ? checked.tokens : undefined, enter };
+  }, [tokens]);
+  return checked?.of === tokens ? checked.callers : undefined;
 }
 
-async function check(entered: Entered): Promise<Tokens> {
-  const [tenant, operator] = await Promise.all(KINDS.map((kind) => callerOf(entered[kind], kind)));
-  return {
-    tenant: tenant ? entered.tenant : '',
-    operator: operator ? entered.operator : '',
-    caller: operator ?? tenant ?? unchecked('tenant'),
-  };
+const without = (callers: Callers, token: string): Callers =>
+  new Map([...callers].filter(([other]) => other !== token));
+
+async function check(tokens: Entered): Promise<Callers> {
+  const callers = new Map<string, Caller>();
+  await Promise.all(
+    KINDS.map(async (kind) => {
+      const caller = await callerOf(tokens[kind], kind);
+      if (caller !== undefined) callers.set(tokens[kind], caller);
+    }),
+  );
+  return callers;
 }
 
 /** @returns undefined for a rejected token. An outage says nothing about a token, so it is kept then. */
@@ -98,7 +144,7 @@ interface TokenFormProps {
   readonly onDone: () => void;
 }
 
-export function TokenForm({ session: { entered, enter }, onDone }: TokenFormProps) {
+export function TokenForm({ session: { prefilled, enter }, onDone }: TokenFormProps) {
   const submit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget);
@@ -112,22 +158,11 @@ export function TokenForm({ session: { entered, enter }, onDone }: TokenFormProp
       <p class="quiet">
         Enter one or both. A tenant token sees its own orders. An operator token can also retry and
         resolve, unless it is read-only. With both, the console acts as the operator. The tokens are
-        kept until you close this tab.
+        kept until you sign out or close this tab.
       </p>
       <div class="fields">
-        <label>
-          Tenant token
-          <input name="tenant" type="password" defaultValue={entered.tenant} autocomplete="off" />
-        </label>
-        <label>
-          Operator token
-          <input
-            name="operator"
-            type="password"
-            defaultValue={entered.operator}
-            autocomplete="off"
-          />
-        </label>
+        <TokenField label="Tenant token" name="tenant" token={prefilled.tenant} />
+        <TokenField label="Operator token" name="operator" token={prefilled.operator} />
         <button type="submit" class="primary">
           Save tokens
         </button>
@@ -136,11 +171,27 @@ export function TokenForm({ session: { entered, enter }, onDone }: TokenFormProp
   );
 }
 
-/** Names the rejected tokens. A default that does not fit this installation is not reported. */
-export function rejections({ entered, tokens }: Session): string {
-  return KINDS.filter(
-    (kind) => tokens?.[kind] === '' && !['', DEFAULTS[kind]].includes(entered[kind]),
-  )
-    .map((kind) => `The API rejected the ${kind} token.`)
-    .join(' ');
+interface TokenFieldProps {
+  readonly label: string;
+  readonly name: Caller['kind'];
+  readonly token: string;
+}
+
+/** Nobody can edit a masked token, so whatever is typed or pasted replaces it. */
+function TokenField({ label, name, token }: TokenFieldProps) {
+  const selectAll = ({ currentTarget }: TargetedEvent<HTMLInputElement>): void =>
+    currentTarget.select();
+  return (
+    <label>
+      {label}
+      <input
+        name={name}
+        type="password"
+        defaultValue={token}
+        autocomplete="off"
+        onFocus={selectAll}
+        onClick={selectAll}
+      />
+    </label>
+  );
 }
