@@ -17,8 +17,13 @@ const DEFAULT_STATUS = 500;
 export const Fault = Type.Object(
   {
     operation: Type.Enum(OPERATIONS),
-    /** Default: all orders. */
+    /** Default: all orders, unless the fault has a `description`. */
     orderId: Type.Optional(Type.String({ minLength: 1, maxLength: 64 })),
+    /**
+     * Names an order that has no ID yet. The fault affects nothing until a charge has this description, and then gets
+     * that charge's `orderId`.
+     */
+    description: Type.Optional(Type.String({ minLength: 1, maxLength: 255 })),
     fault: Type.Enum(FAULT_KINDS),
     /** How many calls it affects. Default: all calls until it is removed. */
     times: Type.Optional(Type.Integer({ minimum: 1, maximum: 1_000_000 })),
@@ -69,13 +74,15 @@ export function createFaults() {
     /** The faults. `times` is the remaining count, and 0 if the fault is used up. */
     list: (): readonly Fault[] => faults,
 
+    /** Gives the faults that wait for this description their order. */
+    identify(orderId: string, description: string): void {
+      for (const fault of faults) if (fault.description === description) fault.orderId ??= orderId;
+    },
+
     /** Returns the first matching fault that is not used up, and decrements its `times`. */
     take(operation: Operation, orderId: string): AppliedFault | undefined {
       const fault = faults.find(
-        (one) =>
-          one.operation === operation &&
-          (one.orderId === undefined || one.orderId === orderId) &&
-          one.times !== 0,
+        (one) => one.operation === operation && affects(one, orderId) && one.times !== 0,
       );
       if (fault === undefined) return undefined;
       if (fault.times !== undefined) fault.times -= 1;
@@ -117,6 +124,9 @@ export function createFaults() {
     },
   };
 }
+
+const affects = (fault: Fault, orderId: string): boolean =>
+  fault.orderId === undefined ? fault.description === undefined : fault.orderId === orderId;
 
 function toAppliedFault({ fault, status, delayMs }: Fault): AppliedFault {
   switch (fault) {

@@ -31,6 +31,8 @@ interface Effect {
 interface KeyedCall {
   readonly operation: Operation;
   readonly orderId: string;
+  /** A charge's description, by which a fault may name its order. */
+  readonly description?: string | undefined;
   /** Applies the call under its idempotency key. It must be safe to run concurrently with any other call. */
   readonly run: (key: string) => Promise<Effect>;
 }
@@ -63,10 +65,11 @@ export function createKeyedCalls(
     done(null, payload);
   });
 
-  return async (request, reply, { operation, orderId, run }) => {
+  return async (request, reply, { operation, orderId, description, run }) => {
     const key = readIdempotencyKey(request.raw);
     const call = callLog.record(operation, key, orderId);
     callOf.set(request, call);
+    if (description !== undefined) faults?.identify(orderId, description);
     const fault = faults?.take(operation, orderId);
     if (fault?.kind === 'error-before') throw injectedError(fault.status);
     if (fault?.kind === 'drop-before') return cut(request, reply, call);

@@ -5,6 +5,8 @@ export interface Fault {
   readonly operation: 'charge' | 'refund' | 'reserve' | 'release';
   readonly fault: string;
   readonly orderId?: string;
+  /** The description of the order that it is for. The service sets `orderId` when that order arrives. */
+  readonly description?: string;
   readonly times?: number;
   readonly status?: number;
 }
@@ -16,7 +18,7 @@ export interface Experiment {
   readonly description: string;
   /** Fields of the request body. */
   readonly body?: Readonly<Record<string, unknown>>;
-  /** Set before the order is placed, then kept for that order alone. */
+  /** Set before the order is placed, for that order alone. */
   readonly fault?: Fault;
 }
 
@@ -66,9 +68,6 @@ export const EXPERIMENTS: readonly [Experiment, ...Experiment[]] = [
   },
 ];
 
-const isSame = (one: Fault, other: Fault): boolean =>
-  one.operation === other.operation && one.fault === other.fault && one.orderId === other.orderId;
-
 const readFaults = (token: string): Promise<readonly Fault[]> =>
   shopOf(token).request<readonly Fault[]>('/desk/faults');
 
@@ -82,15 +81,6 @@ async function changeFaults(
 
 export const setFault = (token: string, fault: Fault): Promise<void> =>
   changeFaults(token, (faults) => [...faults, fault]);
-
-/** Narrows a fault from all orders to the one it was meant for, or removes it if no order was placed. */
-export const keepFor = (token: string, fault: Fault, orderId: string | undefined): Promise<void> =>
-  changeFaults(token, (faults) =>
-    faults.flatMap((one) => {
-      if (!isSame(one, fault)) return [one];
-      return orderId === undefined ? [] : [{ ...one, orderId }];
-    }),
-  );
 
 /** Removes the faults that affect this order, and releases all held calls. */
 export async function clearFaults(token: string, orderId: string): Promise<void> {

@@ -10,9 +10,8 @@ import { LINKS } from '../route.js';
 import { pressOnce, SendButton } from '../send-button.js';
 import { canSetFaults } from '../tokens.js';
 import type { Tokens } from '../tokens.js';
-import { EXPERIMENTS, setFault } from './experiments.js';
-import type { Experiment } from './experiments.js';
-import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll } from './placing.js';
+import { EXPERIMENTS } from './experiments.js';
+import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll, prepare } from './placing.js';
 import type { Attempt, Placing, Result, Sent } from './placing.js';
 import { Responses } from './responses.js';
 
@@ -26,14 +25,15 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   const form = useRef<HTMLFormElement>(null);
   const [last, keep] = useSessionState<Sent | undefined>('order-desk-sent', undefined);
   const [first] = useState({ ...FIRST_ORDER, ...last?.body });
-  const [experiment, setExperiment] = useState<Experiment>(
-    () => EXPERIMENTS.find(({ id }) => id === last?.experiment.id) ?? EXPERIMENTS[0],
-  );
+  const hasFaults = canSetFaults(tokens);
+  const offered = EXPERIMENTS.filter(({ fault }) => hasFaults || fault === undefined);
+  const [chosenId, choose] = useState(last?.experiment.id);
+  const experiment = offered.find(({ id }) => id === chosenId) ?? EXPERIMENTS[0];
   const [attempts, setAttempts] = useState<readonly Attempt[]>([]);
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState('');
   const isOpen = last?.isOpen === true;
-  const hasFaults = canSetFaults(tokens);
+  const isSingle = experiment.fault !== undefined;
 
   /** @returns undefined after it has shown what is wrong with the amount. */
   const readOrder = (): Readonly<Record<string, unknown>> | undefined => {
@@ -85,7 +85,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
     return !isOpen;
   };
   const again = (placing: Placing): void => {
-    const ask = async () => [await placeOrder(tokens.operator, placing)];
+    const ask = async () => [await placeOrder(placing)];
     const repeat = async () => [await post(placing)];
     void run('Same key, same body', isOpen ? () => storeAndSend(placing, ask) : repeat);
   };
@@ -100,8 +100,8 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
     }
     if (!mayBegin()) return;
     void run(`New key · ${experiment.label}`, async () => {
-      if (experiment.fault !== undefined) await setFault(tokens.operator, experiment.fault);
-      return storeAndSend(placing, async () => [await placeOrder(tokens.operator, placing)]);
+      await prepare(tokens.operator, placing);
+      return storeAndSend(placing, async () => [await placeOrder(placing)]);
     });
   };
   const otherAmount = ({ body, ...placing }: Placing): void => {
@@ -112,11 +112,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
     if (form.current?.reportValidity() !== true || !mayBegin()) return;
     const order = readOrder();
     if (order === undefined) return;
-    const one = placingOf(
-      tokens.tenant,
-      experiment.fault === undefined ? experiment : EXPERIMENTS[0],
-      order,
-    );
+    const one = placingOf(tokens.tenant, experiment, order);
     const others = Array.from({ length: AT_ONCE - 1 }, () => ({ ...one, key: keyOf(one) }));
     void run(what, () => storeAndSend(one, () => postAll([one, ...others])));
   };
@@ -151,14 +147,14 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
         </div>
         <fieldset class="choices">
           <legend>Scenario</legend>
-          {EXPERIMENTS.filter(({ fault }) => hasFaults || fault === undefined).map((one) => (
+          {offered.map((one) => (
             <label key={one.id} class="choice">
               <input
                 type="radio"
                 name="experiment"
                 value={one.id}
                 checked={one.id === experiment.id}
-                onChange={() => setExperiment(one)}
+                onChange={() => choose(one.id)}
               />
               {one.label}
             </label>
@@ -172,7 +168,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
             The scenarios that inject faults need an operator token without limits.
           </p>
         )}
-        <div class="buttons">
+        <div class="buttons sends">
           <SendButton type="submit" class="primary" isOff={isBusy}>
             Place order
           </SendButton>
@@ -189,15 +185,19 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
             Same key, other amount
           </SendButton>
           <SendButton
-            isOff={isBusy}
+            isOff={isBusy || isSingle}
             onPress={() => many(`One key, ${AT_ONCE} at once`, ({ key }) => key)}
           >
             One key, twenty at once
           </SendButton>
-          <SendButton isOff={isBusy} onPress={() => many(`${AT_ONCE} keys at once`, newKey)}>
+          <SendButton
+            isOff={isBusy || isSingle}
+            onPress={() => many(`${AT_ONCE} keys at once`, newKey)}
+          >
             Twenty orders at once
           </SendButton>
         </div>
+        {isSingle && <p class="quiet">{experiment.label} is for one order at a time.</p>}
         {last !== undefined && (
           <p class="quiet">
             Idempotency-Key <code translate={false}>{last.key}</code>

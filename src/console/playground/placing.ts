@@ -1,6 +1,6 @@
 import { problemText, slugOf } from '../../client/errors.js';
 import { newKey, shopOf } from '../shop.js';
-import { keepFor } from './experiments.js';
+import { setFault } from './experiments.js';
 import type { Experiment } from './experiments.js';
 
 /** The API's default. An order that takes longer is followed on its page. */
@@ -57,15 +57,20 @@ export const isSame = (one: Placing, other: Placing): boolean => textOf(one) ===
 const textOf = ({ tenant, body, experiment }: Placing): string =>
   JSON.stringify([tenant, body, experiment]);
 
-/** Posts an order, then narrows its experiment's fault, which is set already, to that order. */
-export async function placeOrder(operator: string, placing: Placing): Promise<Result> {
+/** An order's ID is not known before its first calls, so its fault finds it by this text. */
+const descriptionOf = (key: string): string => `Playground ${key}`;
+
+/** Sets the scenario's fault, if it has one, for this order alone. */
+export async function prepare(operator: string, { key, experiment }: Placing): Promise<void> {
+  const { fault } = experiment;
+  if (fault !== undefined) await setFault(operator, { ...fault, description: descriptionOf(key) });
+}
+
+export function placeOrder(placing: Placing): Promise<Result> {
   const { fault } = placing.experiment;
   const lasts = fault !== undefined && fault.times === undefined;
   // An order with a lasting fault does not end by itself, so the request must not wait for it.
-  const prefer = lasts ? 'respond-async' : `wait=${WAIT_SECONDS}`;
-  const result = await post(placing, { prefer });
-  if (fault !== undefined) await keepFor(operator, fault, result.orderId);
-  return result;
+  return post(placing, { prefer: lasts ? 'respond-async' : `wait=${WAIT_SECONDS}` });
 }
 
 /** Posts many at once, and counts equal responses together. */
@@ -88,13 +93,13 @@ export const placingOf = (
 
 /** Sends exactly one request, because the playground shows each response. */
 export async function post(
-  { tenant, key, body }: Placing,
+  { tenant, key, body, experiment }: Placing,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<Result> {
   try {
     const response = await shopOf(tenant).rawRequest('/orders', {
       method: 'POST',
-      body,
+      body: { ...body, ...(experiment.fault && { description: descriptionOf(key) }) },
       headers: { 'idempotency-key': key, ...headers },
     });
     const { json, status } = response;

@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { timeOf } from '../../client/order.js';
 import { LINKS } from '../route.js';
 import type { Attempt } from './placing.js';
@@ -11,13 +12,17 @@ interface ResponsesProps {
 }
 
 export function Responses({ attempts, isBusy, isOpen }: ResponsesProps) {
+  const list = useRef<HTMLOListElement>(null);
+  useLayoutEffect(() => {
+    list.current?.firstElementChild?.scrollIntoView({ block: 'nearest' });
+  }, [attempts]);
   return (
     <div class="responses">
       <h3>Responses</h3>
       <p class="quiet" role="status">
         {isBusy ? 'Waiting for the response…' : summary(attempts[0], isOpen)}
       </p>
-      <ol>
+      <ol ref={list}>
         {attempts.map(({ id, at, what, results, tookMs }) => (
           <li key={id}>
             <div>

@@ -63,6 +63,7 @@ function addChargeRoutes(app: HttpApp, handleKeyedCall: HandleKeyedCall, payment
       handleKeyedCall(request, reply, {
         operation: 'charge',
         orderId: request.body.orderId,
+        description: request.body.description,
         run: async (key) => {
           const { charge, isPending, isFirst } = await payments.charge(key, request.body, capture);
           if (!isPending) return { status: 201, body: charge, effect: isFirst };
