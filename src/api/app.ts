@@ -81,7 +81,7 @@ export function buildApp(dependencies: ApiDependencies): HttpApp {
     });
     for (const add of ROUTES) add(app, context);
   };
-  return createHttpApp(logger, documented(addRoutes, addressOf), {
+  return createHttpApp(logger, documented(addRoutes, context), {
     trustProxy: config.trustProxy,
     cleanUrl: urlCleaner(prefixOf(config.publicUrl), prefixedSegments),
   });

@@ -1,13 +1,13 @@
 import swagger from '@fastify/swagger';
-import swaggerUi from '@fastify/swagger-ui';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
 import type { HttpApp } from '../../platform/http/app.js';
 import { VERSION } from '../../platform/version.js';
-import type { AddressOf } from '../hooks/public-url.js';
+import type { RouteContext } from '../routes/context.js';
 import { component, componentSchemas } from './components.js';
 import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.js';
 import { completeOperation, swaggerSchemaOf } from './operation.js';
+import { addPage, DOCS } from './page.js';
 import { problemExamples } from './problem-documents.js';
 import { jsonResponse } from './responses.js';
 import { WEBHOOK_EVENTS } from './webhook-events.js';
@@ -64,15 +64,13 @@ const Document = component(
   ),
 );
 
-const DOCS = '/docs';
-
 /**
  * Wraps `addRoutes`, and adds the routes' OpenAPI document at `/openapi.json`. `/docs` shows the document as a page
  * that loads nothing from other servers.
  */
 export function documented(
   addRoutes: (app: HttpApp) => void,
-  addressOf: AddressOf,
+  { addressOf, config }: Pick<RouteContext, 'addressOf' | 'config'>,
 ): (app: HttpApp) => void {
   return (app) => {
     const responses = new WeakMap<object, unknown>();
@@ -119,16 +117,10 @@ export function documented(
         (request) => servedAt(app.swagger(), addressOf(request).base) as OpenAPIV3_1.Document,
       );
       // The UI is registered last, because a plugin gets only the hooks that exist when it is registered.
-      void app.register(swaggerUi, {
-        routePrefix: DOCS,
-        // Hides the top bar, which is for loading other documents.
-        uiConfig: { layout: 'BaseLayout' },
+      addPage(app, config, (document, request) =>
         // The page may call only the origin that it came from.
-        transformSpecification: (document, request) =>
-          servedAt(document, addressOf(request).prefix),
-        transformSpecificationClone: false,
-        theme: { title: 'Order Saga' },
-      });
+        servedAt(document, addressOf(request).prefix),
+      );
     });
   };
 }

@@ -57,7 +57,7 @@ export const REQUEST_HEADERS = {
     description:
       'Use a new key for each operation, and the same key for its retries. A key has 1–255 visible ASCII characters. Double quotes may only enclose it: `"k"` and `k` are the same key.',
     schema: { type: 'string', pattern: `^(${KEY_CHARACTERS}|"${KEY_CHARACTERS}")$` },
-    example: '4b7c8a52-8e0f-4d8e-9f37-5d2f6a1c9e10',
+    example: 'example-key-1',
   },
   IgnoredIdempotencyKey: {
     name: 'Idempotency-Key',

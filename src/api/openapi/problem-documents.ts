@@ -8,7 +8,7 @@ import { ALL_PROBLEMS } from '../problems.js';
 import type { Header } from './headers.js';
 
 export const EXAMPLE_ORDER_ID = 'ORD-019ade0f6b1c7d20a4e81f0c2b3d4e5f';
-const EXAMPLE_REFUND_ID = 'REF-7d1c0b5e2a9f48c3b6e0d4a1f8c2e957';
+export const EXAMPLE_REFUND_ID = 'REF-7d1c0b5e2a9f48c3b6e0d4a1f8c2e957';
 export const EXAMPLE_SAGA_ID = 'order-5f0c1a7e9b2d4836a1c0e7f2d3b4a596';
 const EXAMPLE_CHECK = { name: 'postgres', ok: false, detail: 'not reachable' };
 const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';

@@ -10,6 +10,7 @@ import {
   headersOfProblem,
   isOutcome,
 } from './problem-documents.js';
+import { exampleOf } from './response-examples.js';
 
 type Links = Record<string, OpenAPIV3_1.LinkObject>;
 
@@ -24,7 +25,7 @@ export interface DeclaredResponse {
 /** Fastify's types check what a handler sends against `schema`. */
 interface JsonResponse<Schema> extends DeclaredResponse {
   readonly content: {
-    readonly 'application/json': { readonly schema: Schema; readonly example?: object };
+    readonly 'application/json': { readonly schema: Schema; readonly example: object | undefined };
   };
 }
 
@@ -47,7 +48,8 @@ export function jsonResponse<Schema extends TSchema>(
   schema: Schema,
   options: Pick<DeclaredResponse, 'headers' | 'links'> = {},
 ): JsonResponse<Schema> {
-  return { description, content: { 'application/json': { schema } }, ...options };
+  const example = exampleOf(schema);
+  return { description, content: { 'application/json': { schema, example } }, ...options };
 }
 
 /** A response that names an order, with links to read, watch and cancel it. */

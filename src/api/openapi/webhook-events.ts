@@ -5,6 +5,7 @@ import type { TSchema } from 'typebox';
 import { EVENT_TYPES } from '../../webhooks/endpoints.js';
 import { OrderResponse, RefundResponse } from '../schemas/documents.js';
 import { component } from './components.js';
+import { eventExampleOf } from './response-examples.js';
 
 const eventOf = (prefix: string, data: TSchema): TSchema =>
   Type.Object({
@@ -31,6 +32,7 @@ const parameters = Object.entries({
 export const WEBHOOK_EVENTS = Object.fromEntries(
   EVENT_TYPES.map((type) => {
     const schema = type.startsWith('refund.') ? RefundEvent : OrderEvent;
+    const example = eventExampleOf(type);
     const post = {
       operationId: `on.${type}`.replaceAll(/[._](.)/g, (_match, first: string) =>
         first.toUpperCase(),
@@ -40,7 +42,7 @@ export const WEBHOOK_EVENTS = Object.fromEntries(
       summary: `Receive ${type}`,
       security: [],
       parameters,
-      requestBody: { required: true, content: { 'application/json': { schema } } },
+      requestBody: { required: true, content: { 'application/json': { schema, example } } },
       responses: {
         '2XX': { description: 'The event is accepted.' },
         410: { description: 'Disables the endpoint.' },

@@ -20,7 +20,9 @@ import {
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
+  RESOLVE_EXAMPLE,
   RESOLVE_FIELDS,
+  RETRY_EXAMPLE,
   RETRY_FIELDS,
 } from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
@@ -37,9 +39,15 @@ const ActionBody = Type.Object(
   closed,
 );
 
-const RetryBody = Type.Object({ ...ActionBody.properties, ...RETRY_FIELDS }, closed);
+const RetryBody = Type.Object(
+  { ...ActionBody.properties, ...RETRY_FIELDS },
+  { ...closed, examples: [{ step: 'payment', ...RETRY_EXAMPLE }] },
+);
 
-const ResolveBody = Type.Object({ ...ActionBody.properties, ...RESOLVE_FIELDS }, closed);
+const ResolveBody = Type.Object(
+  { ...ActionBody.properties, ...RESOLVE_FIELDS },
+  { ...closed, examples: [{ step: 'payment', ...RESOLVE_EXAMPLE }] },
+);
 
 const ACTIONS = {
   retry: {

@@ -17,7 +17,9 @@ import {
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
+  RESOLVE_EXAMPLE,
   RESOLVE_FIELDS,
+  RETRY_EXAMPLE,
   RETRY_FIELDS,
 } from '../schemas/operator-actions.js';
 import type { RouteContext } from './context.js';
@@ -56,10 +58,13 @@ const RetryBody = Type.Object(
       }),
     ),
   },
-  closed,
+  { ...closed, examples: [RETRY_EXAMPLE] },
 );
 
-const ResolveBody = Type.Object({ ...ActionBody.properties, ...RESOLVE_FIELDS }, closed);
+const ResolveBody = Type.Object(
+  { ...ActionBody.properties, ...RESOLVE_FIELDS },
+  { ...closed, examples: [RESOLVE_EXAMPLE] },
+);
 
 const DEFAULT_STEP = 'Without `step`, it acts on the stuck step.';
 

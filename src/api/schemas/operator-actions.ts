@@ -13,6 +13,9 @@ export const OperatorBody = Type.Object(
   closed,
 );
 
+export const RETRY_EXAMPLE = { who: 'grace', why: 'the payment service is fixed' };
+export const RESOLVE_EXAMPLE = { who: 'grace', why: 'I will refund it at the provider' };
+
 /** What a retry's body has besides an operator's. */
 export const RETRY_FIELDS = {
   liftHold: optional(

@@ -13,6 +13,15 @@ export const DEFAULT_PAYMENT_METHOD = 'pm_ok';
 const ABSOLUTE_URL =
   '^[A-Za-z][A-Za-z0-9+.-]*://([^\\x00-\\x20/?#]+|[^\\x00-\\x20/?#]*[/?#][^\\x00-\\x1f]*)$';
 
+const EXAMPLE = {
+  userId: 'ada',
+  amount: 4_500,
+  currency: 'USD',
+  items: DEFAULT_ITEMS,
+  paymentMethod: DEFAULT_PAYMENT_METHOD,
+  reference: 'WEB-1001',
+};
+
 /** The body of `POST /orders`. The route fills in the defaults, and Fastify does not. */
 export const placeOrderBody = (maxAmount: number) =>
   Type.Object(
@@ -89,7 +98,7 @@ export const placeOrderBody = (maxAmount: number) =>
         }),
       ),
     },
-    closed,
+    { ...closed, examples: [{ ...EXAMPLE, amount: Math.min(EXAMPLE.amount, maxAmount) }] },
   );
 
 /** The route checks `MAX_AMOUNT` itself, because it does not apply to the repeat of an accepted order. */

@@ -29,5 +29,5 @@ export const RefundBody = Type.Object(
     }),
     who: Who,
   },
-  closed,
+  { ...closed, examples: [{ amount: 1_000, reason: 'arrived late' }] },
 );

@@ -5,6 +5,7 @@ import { DELIVERY_STATUSES } from '../../webhooks/deliveries.js';
 import { EVENT_TYPES } from '../../webhooks/endpoints.js';
 import type { EventType } from '../../webhooks/endpoints.js';
 import { component } from '../openapi/components.js';
+import { EXAMPLE_ENDPOINT_URL } from '../openapi/response-examples.js';
 import { closed, optional } from './common.js';
 import { nextCursor } from './documents.js';
 import { DEFAULT_PAGE_SIZE } from './list-query.js';
@@ -35,7 +36,7 @@ const status = Type.Unsafe<'enabled' | 'disabled'>({
 
 export const EndpointBody = Type.Object(
   { url, events: events('The default is all that exist now.') },
-  closed,
+  { ...closed, examples: [{ url: EXAMPLE_ENDPOINT_URL }] },
 );
 
 export const EndpointChangeBody = Type.Object(
@@ -44,7 +45,7 @@ export const EndpointChangeBody = Type.Object(
     events: events('They replace the current ones.'),
     status: optional(status),
   },
-  closed,
+  { ...closed, examples: [{ status: 'disabled' }] },
 );
 
 export const RecoverBody = Type.Object(
@@ -53,10 +54,9 @@ export const RecoverBody = Type.Object(
       pattern: MOMENT_PATTERN,
       description:
         'An ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.',
-      examples: ['2026-01-31T09:30:00Z'],
     }),
   },
-  closed,
+  { ...closed, examples: [{ since: '2026-01-31T09:30:00Z' }] },
 );
 
 /** Accepts any text, so that a malformed ID gets the same 404 as an unknown one. */
