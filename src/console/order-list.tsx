@@ -4,6 +4,7 @@ import type { SagaStatus } from '../saga/model/index.js';
 import { shopOf } from './shop.js';
 import type { OrderDocument } from './documents.js';
 import { Failure, Status, Time, Verbatim } from './labels.js';
+import { NoOrders } from './no-orders.js';
 import { LINKS, queryString } from './route.js';
 import { tokenOf } from './tokens.js';
 import type { Tokens } from './tokens.js';
@@ -19,6 +20,18 @@ const STATUSES: Readonly<Record<SagaStatus, string>> = {
   compensating: 'Cancelling',
   needs_attention: 'Cancelling, needs an operator',
 };
+
+const ANSWERS = { true: 'Yes', false: 'No' };
+
+const FILTER_LABELS = {
+  status: 'Status',
+  attention: 'Needs an operator',
+  userId: 'Customer',
+  tenant: 'Tenant',
+  from: 'Created from',
+  to: 'Created to',
+};
+type FilterName = keyof typeof FILTER_LABELS;
 
 interface OrderListProps {
   readonly tokens: Tokens;
@@ -63,7 +76,8 @@ export function OrderList({ tokens, query }: OrderListProps) {
     );
   };
   const [isUnfolded, setUnfolded] = useState(false);
-  const activeCount = [from, to, ...Object.values(others)].filter(Boolean).length;
+  const activeFilters = describeFilters({ ...others, from, to });
+  const activeCount = activeFilters.length;
   const isFiltered = queryString(filters) !== '';
   return (
     <>
@@ -82,7 +96,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
             type="search"
             name="q"
             aria-label="Search"
-            placeholder="Reference, customer, order ID or payment ID"
+            placeholder="Reference, customer, or the ID of an order, payment or refund"
           />
           <button type="submit" class="primary">
             Search
@@ -98,7 +112,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
         </button>
         <div class="fields filters">
           <label>
-            Status
+            {FILTER_LABELS.status}
             <select name="status" onChange={apply}>
               <option value="">Any</option>
               {Object.entries(STATUSES).map(([status, label]) => (
@@ -109,31 +123,31 @@ export function OrderList({ tokens, query }: OrderListProps) {
             </select>
           </label>
           <label>
-            Needs an operator
+            {FILTER_LABELS.attention}
             <select name="attention" onChange={apply}>
               <option value="">Any</option>
-              <option value="true">Yes</option>
-              <option value="false">No</option>
+              <option value="true">{ANSWERS.true}</option>
+              <option value="false">{ANSWERS.false}</option>
             </select>
           </label>
           {filters.userId !== '' && (
             <label>
-              Customer
+              {FILTER_LABELS.userId}
               <input name="userId" onChange={apply} />
             </label>
           )}
           {hasTenants && (
             <label>
-              Tenant
+              {FILTER_LABELS.tenant}
               <input name="tenant" placeholder="All" onChange={apply} />
             </label>
           )}
           <label>
-            Created from
+            {FILTER_LABELS.from}
             <input type="date" name="from" max="9999-12-31" onChange={apply} />
           </label>
           <label>
-            Created to
+            {FILTER_LABELS.to}
             <input type="date" name="to" max="9999-12-31" onChange={apply} />
           </label>
           {isFiltered && <a href={LINKS.orders()}>Clear filters</a>}
@@ -141,13 +155,7 @@ export function OrderList({ tokens, query }: OrderListProps) {
       </form>
       <Failure text={failure} />
       {data === undefined && failure === '' && <p class="quiet">Loading…</p>}
-      {data?.orders.length === 0 && (
-        <p class="card quiet">
-          {isFiltered ? 'No orders match.' : 'No orders yet.'}
-          {q !== '' &&
-            ' Try at least 3 characters of a reference or customer, or the last 8 of an order ID.'}
-        </p>
-      )}
+      {data?.orders.length === 0 && <NoOrders q={q} filters={activeFilters} />}
       {data !== undefined && data.orders.length > 0 && (
         <OrderTable orders={data.orders} hasTenants={hasTenants} />
       )}
@@ -165,6 +173,18 @@ export function OrderList({ tokens, query }: OrderListProps) {
       </div>
     </>
   );
+}
+
+/** Describes each filter that is set as the form shows it, such as "Customer: ada". */
+function describeFilters(filters: Readonly<Record<FilterName, string>>): string[] {
+  const choices: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+    status: STATUSES,
+    attention: ANSWERS,
+  };
+  return Object.entries(FILTER_LABELS).flatMap(([name, label]) => {
+    const value = filters[name as FilterName];
+    return value === '' ? [] : `${label}: ${choices[name]?.[value] ?? value}`;
+  });
 }
 
 interface OrderTableProps {
