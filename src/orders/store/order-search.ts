@@ -1,6 +1,7 @@
 /** The forgiving search of a list. migrations/orders/0017.do.forgiving-search.sql explains its table. */
 import type pg from 'pg';
 import { plainSpelling } from '../../domain/spelling.js';
+import { ordersOfRefund } from './refund-search.js';
 
 /** A shorter text matches only whole values. */
 const MIN_PART_LENGTH = 3;
@@ -52,7 +53,7 @@ export function createOrderSearch(pool: pg.Pool, list: ListSql) {
     const ids: string[] = [];
     for (const spelling of spellingsOf(text)) {
       try {
-        ids.push(...(await find(spelling, listValues)));
+        ids.push(...(await find(spelling, listValues)), ...(await ordersOfRefund(pool, spelling)));
       } catch (error) {
         if ((error as { code?: string }).code !== UNTRANSLATABLE) throw error;
       }

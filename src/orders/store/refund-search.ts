@@ -1,0 +1,22 @@
+import type pg from 'pg';
+
+const REFUND_ID = /^ref-([0-9a-f]{32})$/i;
+
+/** @returns the ID of the order whose refund has this ID, in any case. The list is empty for any other text. */
+export async function ordersOfRefund(pool: pg.Pool, text: string): Promise<readonly string[]> {
+  const digits = REFUND_ID.exec(text)?.[1]?.toLowerCase();
+  if (digits === undefined) return [];
+  const { rows } = await pool.query<{ order_id: string }>(ORDER_OF_REFUND, [digits]);
+  return rows.map((row) => row.order_id);
+}
+
+/**
+ * A refund that was made at the provider has no row, and `documentOfReported` derives its ID. The limit skips the scan
+ * for those if the first branch has a match. The scan is short, because an ordinary order has no row in `order_payments`.
+ */
+const ORDER_OF_REFUND = `
+  select order_id from order_refunds where refund_id = 'REF-' || $1
+  union all
+  select order_id from order_payments, jsonb_array_elements(view -> 'providerRefunds') refund
+  where starts_with(encode(sha256(convert_to(order_id || ':' || (refund ->> 'id'), 'UTF8')), 'hex'), $1)
+  limit 1`;
