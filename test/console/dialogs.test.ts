@@ -97,6 +97,21 @@ describe('the dialogs of the support console', function () {
       await checkPage(page, 'changed-retry');
     });
 
+    it('does not pay a failed refund outside once a colleague has replaced it', async () => {
+      await place();
+      await refund({ amount: 1500 });
+      await rehearse('refund-result', { status: 'failed' });
+      await openDialog('Pay outside');
+      await page.getByLabel('Reason').fill('bank transfer');
+      await stopPolling();
+      await refund({ amount: 1500 });
+
+      await confirm('Resolve');
+
+      await sees(dialog(), 'no longer applies', 'refunded $15.00');
+      assert.equal((await read()).amountRefunded, 1500);
+    });
+
     it('sends nothing if it cannot read the order first', async () => {
       await place();
       await openDialog('Refund');
@@ -295,6 +310,20 @@ describe('the dialogs of the support console', function () {
       await openErase();
 
       await sees(firstParagraph(), 'may still be owed money');
+    });
+
+    it('asks again if a refund fails while the dialog is open', async () => {
+      await place();
+      await refund({ amount: 3000 });
+      await openErase();
+      assert.doesNotMatch(await dialog().innerText(), /owed/);
+      await stopPolling();
+      await rehearse('refund-result', { status: 'failed' });
+
+      await confirm('Erase');
+
+      await sees(dialog(), 'has changed', 'may still be owed money', '$30.00');
+      assert.equal((await read()).redactedAt, undefined);
     });
 
     const firstParagraph = (): Locator => dialog().locator('p:not(:empty)').first();

@@ -4,7 +4,7 @@ import { resolvesOf } from '../../client/instructions.js';
 import { actorOf } from '../../client/order.js';
 import { refundPath } from '../../client/paths.js';
 import { ORDER_LIMITS } from '../../domain/limits.js';
-import { isHold } from '../../domain/money-statement.js';
+import { isHold, moneyStatement } from '../../domain/money-statement.js';
 import type { RefundDocument } from '../../orders/documents.js';
 import type { Intervention } from '../../saga/model/index.js';
 import { shopOf } from '../shop.js';
@@ -40,7 +40,8 @@ export function StuckDialog({ opened, action, ...props }: StuckDialogProps) {
     const resolve = lastResolveOf(opened, now);
     if (resolve !== undefined && resolve.at !== knownResolve?.at)
       return `${actorOf(resolve)} has already resolved this: “${resolve.why}”. Ask them before you pay or change anything.`;
-    return currentOf(opened, now) ? undefined : 'This no longer needs an operator.';
+    if (currentOf(opened, now) !== undefined) return undefined;
+    return `This action no longer applies. The order now says: ${moneyStatement(now.order, now.refunds)}.`;
   }
 
   const send = async (field: Field): Promise<Result> => {
@@ -100,7 +101,7 @@ export function StuckDialog({ opened, action, ...props }: StuckDialogProps) {
   );
 }
 
-/** @returns undefined if it no longer needs an operator. */
+/** @returns undefined if the order no longer has it. */
 function currentOf(opened: Stuck, { order, refunds }: OrderDetails): Stuck | undefined {
   const all = opened.hasFailed
     ? failedRefunds({ order, refunds }).filter(({ isWhole }) => isWhole)
