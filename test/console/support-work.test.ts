@@ -139,7 +139,10 @@ describe('support work in the console, with 80 orders in three tenants', () => {
           await page.keyboard.press('Enter');
           await sees(page.getByRole('heading', { level: 1 }), 'Sold out');
           await sees(entries(), 'chose to retry', `Operator token ${name}`);
-        } else assert.equal(await main().locator('button').count(), 0);
+        } else {
+          const buttons = await main().locator('button').allTextContents();
+          assert.deepEqual(buttons, canChange ? ['Erase personal data'] : []);
+        }
       });
     }
   }
