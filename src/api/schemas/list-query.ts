@@ -71,7 +71,7 @@ export const ListQuery = Type.Object(
         maxLength: 2 * ORDER_LIMITS.metadataValueLength,
         pattern: '^[^\\x00]*$',
         description:
-          'Matches the end of the order ID (8 characters or more), the payment ID, the idempotency key, a metadata value, or any part of the reference or user ID (3 characters or more). It ignores case, outer spaces and a leading `#`.',
+          'Matches the end of the order ID (8 characters or more), the payment ID, a refund ID, the idempotency key, a metadata value, or any part of the reference or user ID (3 characters or more). It ignores case, outer spaces and a leading `#`.',
       }),
     ),
     changedFrom: moment(
