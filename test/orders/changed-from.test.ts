@@ -40,7 +40,7 @@ describe('the filter changedFrom', () => {
   async function show(id: string, fields: Partial<PaymentView>): Promise<void> {
     const view = { state: 'charged', amountCharged: 1_000, providerRefunds: [], dispute: null };
     const before = (await mirror().store.read(id))!;
-    await mirror().add(before, { ...view, version: (version += 1), ...fields } as PaymentView);
+    await mirror().add(before, { ...view, version: (version += 1), ...fields });
   }
 
   /** A time after all earlier changes. A `Date` has no microseconds, so this waits for the next millisecond. */

@@ -2,7 +2,7 @@
  * Makes the response to a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it
  * returns.
  */
-import type { SagaDefinition, SagaRef } from '../../common/index.js';
+import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.js';
 import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
 import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
 import type { SagaRow } from '../../postgres/table.js';
@@ -42,7 +42,7 @@ export interface AnswerOptions<Input> extends RowOptions {
    */
   whileWaiting?(saga: SagaRow<Input>): Promise<object | undefined>;
   /**
-   * With these fields, a request gets its 202 as soon as the saga needs an operator.
+   * With these fields, a request gets its 202 as soon as a step of a forward-only saga needs an operator.
    * @internal
    */
   readonly whileStuck?: object;
@@ -169,6 +169,10 @@ function final(id: string, response: StoredResponse, isReplay: boolean, more?: o
   return { ...response, id, isReplay, headers: { ...more, ...replayed, ...response.headers } };
 }
 
+/** The saga's status cannot tell, because it outlasts a resolve. */
+const awaitsOperator = ({ state, interventions = [] }: StepRecord): boolean =>
+  state === 'stuck' && !interventions.some(({ action }) => action === 'resolve');
+
 /** Finds out whether the saga waits for an operator or an outside event, and keeps the fields that the 202 then has. */
 function watchForWait<Input>(
   saga: Startable<Input>,
@@ -188,7 +192,7 @@ function watchForWait<Input>(
   async function fieldsIfStuck(): Promise<object | undefined> {
     if (options.whileStuck === undefined) return undefined;
     const row = await saga.options.store.read(tenant, id).catch(() => undefined);
-    return row?.status === 'needs_attention' ? options.whileStuck : undefined;
+    return row?.steps?.some(awaitsOperator) ? options.whileStuck : undefined;
   }
 
   async function fieldsIfWaiting(): Promise<object | undefined> {
