@@ -96,7 +96,11 @@ describe('what the console says about money', () => {
 
   it('shows a retry that is rejected again, and counts the unit only once it is back', async () => {
     await place({ items: [{ sku: 'MUG', quantity: 2 }] });
-    const path = await stuckRefund({ restock: true, items: [{ sku: 'MUG', quantity: 1 }] });
+    const path = await stuckRefund({
+      amount: 4_500,
+      restock: true,
+      items: [{ sku: 'MUG', quantity: 1 }],
+    });
     await stack.payment.faults([{ ...REJECT_REFUNDS[0], status: 422 }]);
     await operate(`${path}/retry`, {});
     await open(orderId);
