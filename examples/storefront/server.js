@@ -69,12 +69,12 @@ async function failureOf({ orderId }) {
 }
 
 function reasonOf({ steps, cancelRequest }) {
-  const step = (name) => steps.find((one) => one.name === name) ?? {};
-  if (step('inventory').state === 'refused') return 'out-of-stock';
-  if ([step('payment').state, step('capture').state].includes('refused')) return 'payment-declined';
-  // A wait for the bank that ends without a result was cancelled, or has expired.
-  const { state, waitingSince } = step('payment');
-  return state === 'unknown' && waitingSince && !cancelRequest ? 'payment-expired' : undefined;
+  const step = steps.find(({ state }) => state === 'refused' || state === 'unknown');
+  if (!step || cancelRequest) return undefined;
+  if (step.name === 'inventory')
+    return step.state === 'refused' ? 'out-of-stock' : 'inventory-unavailable';
+  if (step.state === 'refused') return 'payment-declined';
+  return step.waitingSince ? 'payment-expired' : 'payment-unavailable';
 }
 
 /** Only whoever has the order's key can cancel it. */

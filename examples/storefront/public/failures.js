@@ -4,6 +4,11 @@ const DECLINES = {
   authentication_failed: 'Your bank did not get your approval.',
   payment_intent_authentication_failure: 'Your bank did not get your approval.',
 };
+const CAUSES = {
+  'payment-expired': 'Your bank did not get your approval in time',
+  'payment-unavailable': 'We could not reach our payment service',
+  'inventory-unavailable': 'We could not reach our warehouse',
+};
 
 /** Returns a heading, and then the paragraphs. */
 export function explainFailure({ status, reason, declineCode, skus = [], detail, cart }, products) {
@@ -22,10 +27,7 @@ export function explainFailure({ status, reason, declineCode, skus = [], detail,
     const advice = short.map(({ sku, name }) => adviceFor(name, cart[sku]));
     return [`Out of stock: ${names}`, payment('Your payment was returned.'), ...advice];
   }
-  const heading =
-    reason === 'payment-expired'
-      ? 'Your bank did not get your approval in time'
-      : 'Your order was cancelled';
+  const heading = CAUSES[reason] ?? 'Your order was cancelled';
   return [heading, `${payment('Nothing stays charged.')} You can try again.`];
 }
 
