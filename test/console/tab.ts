@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 import { heal } from '../support/heal.js';
-import { sharedStack } from '../support/stack.js';
+import { startStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { startBrowser } from './browser.js';
+
+const SETTINGS = {
+  API_KEYS: 'demo:demo-token,other:other-token,demo:proxied-token',
+  SPLIT_ROLES: 'off',
+};
 
 export interface Tab {
   readonly stack: RunningStack;
@@ -14,7 +19,10 @@ export interface Tab {
   readonly button: (name: string) => Locator;
 }
 
-/** Gives each test of a `describe` a new tab, beside the shared stack. An error in the page fails the test. */
+/**
+ * Starts a stack for a `describe`, which may leave orders stuck in it, and gives each test a new tab. An error in the
+ * page fails the test.
+ */
 export function useTab(options: BrowserContextOptions = {}): Tab {
   let stack: RunningStack;
   let browser: Browser;
@@ -22,7 +30,7 @@ export function useTab(options: BrowserContextOptions = {}): Tab {
   const errors: Error[] = [];
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    [stack, browser] = await Promise.all([sharedStack(), startBrowser()]);
+    [stack, browser] = await Promise.all([startStack(SETTINGS), startBrowser()]);
   });
   beforeEach(async function () {
     const context = await browser.newContext({

@@ -6,7 +6,7 @@ import { operationsOf, schemesOf } from '../api/openapi-requests.js';
 import type { Operation } from '../api/openapi-requests.js';
 import { command } from '../cli/command.js';
 import { heal } from '../support/heal.js';
-import { sharedStack } from '../support/stack.js';
+import { startStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
 import { until } from '../support/until.js';
 
@@ -26,7 +26,8 @@ describe('the examples of the OpenAPI document', () => {
 
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    stack = await sharedStack();
+    // The operators' examples leave orders stuck, so the stack is not shared.
+    stack = await startStack({ SPLIT_ROLES: 'off' });
     document = (await stack.get('/openapi.json')).json as unknown as OpenAPIV3_1.Document;
     operations = operationsOf(document);
   });
