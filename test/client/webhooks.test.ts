@@ -40,7 +40,13 @@ describe('verifyWebhook', () => {
     const refund = await dataOf('refund.succeeded', { refundId: 'REF-1' });
 
     assert.deepEqual([order['attention'], order['returnable']], [[], items]);
-    assert.deepEqual(refund, { refundId: 'REF-1', origin: 'api', pendingReason: null, items: [] });
+    assert.deepEqual(refund, {
+      refundId: 'REF-1',
+      reference: null,
+      origin: 'api',
+      pendingReason: null,
+      items: [],
+    });
   });
 
   it('rejects a changed, unsigned, old or future request', async () => {
