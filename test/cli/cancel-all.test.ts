@@ -45,11 +45,13 @@ describe('cancel --all', () => {
           .end(JSON.stringify(json));
       const page = Number(searchParams.get('cursor') ?? 0);
       const nextCursor = page + 1 < pages.length ? String(page + 1) : null;
-      if (orderId === '') return send(200, { orders: pages[page], nextCursor });
       const [status, slug] = rejections[orderId]?.shift() ?? [];
-      if (status !== undefined) return send(status, { type: `/problems/${slug!}` });
-      accepted.push(`${orderId} ${body}`.trim());
-      send(202, { orderId, status: 'processing' });
+      if (orderId === '') send(200, { orders: pages[page], nextCursor });
+      else if (status !== undefined) send(status, { type: `/problems/${slug!}` });
+      else {
+        accepted.push(`${orderId} ${body}`.trim());
+        send(202, { orderId, status: 'processing' });
+      }
     });
   });
   beforeEach(() => {

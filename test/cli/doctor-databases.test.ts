@@ -70,6 +70,12 @@ describe('doctor, in the orders database,', () => {
         },
         'compensating',
       );
+      const steps = ['payment', 'inventory'].map((name) => ({
+        name,
+        state: 'done',
+        compensationState: 'pending',
+      }));
+      await database.pool.query('update orders set steps = $1', [JSON.stringify(steps)]);
 
       assert.match((await findings()).join(), /^warn calls of payment.*,fail calls of inventory/);
     });

@@ -104,6 +104,20 @@ describe('doctor and cancel --all, on a whole stack,', function () {
     assert.equal(await ended(stack, down), 'cancelled');
   });
 
+  it('show a failing compensation, and do not cancel its order again', async () => {
+    await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 500 }]);
+    const orderId = await placeOne({ ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] });
+    await until(async () => (await read(orderId)).steps.some((one) => one.compensationLastError));
+
+    const [check] = await checksOf('calls');
+    const ran = await run('cancel', '--all', 'payment', '--yes', '--json');
+    await heal(stack);
+
+    assert.match(check!.detail, /fail for 1 open order; .*\/refunds returned 500/);
+    assert.deepEqual(jsonOf(ran)['cancelled'], []);
+    await ended(stack, orderId);
+  });
+
   it('name a queue without a worker only if its work is of this database', async () => {
     const open = await placeOne(WAITING);
     const receiver = await startReceiver(withStatus(500));
