@@ -6,7 +6,7 @@ begin
   set local lock_timeout = 100;
   for try in 1 .. 50 loop
     begin
-      lock table orders, order_refunds, order_payments in share row exclusive mode;
+      lock table orders, order_refunds, order_payments, held_resolves in share row exclusive mode;
       exit;
     exception when lock_not_available then
       if try = 50 then raise; end if;
@@ -50,7 +50,7 @@ create function note_order_change() returns trigger language plpgsql as $$
 begin
   insert into order_change_times (changed_at, order_id, tenant, created_at)
   select case when tg_argv[0] = 'steps' then updated_at else now() end, order_id, tenant, created_at
-  from orders where order_id = new.order_id
+  from orders where order_id = coalesce(new.order_id, old.order_id)
   on conflict do nothing;
   return null;
 end
@@ -66,6 +66,8 @@ create trigger note_change after update of cancel_requested_at, captured_minor, 
 create trigger note_change_on_insert after insert on order_refunds for each row execute function note_order_change();
 create trigger note_change_on_update after update of updated_at on order_refunds for each row
   when (new.updated_at <> old.updated_at) execute function note_order_change();
+
+create trigger note_change after insert or delete on held_resolves for each row execute function note_order_change();
 
 -- A read that finds nothing new is no change.
 create trigger note_change_on_insert after insert on order_payments for each row execute function note_order_change();

@@ -1,7 +1,7 @@
-/** What a confirmed order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
+/** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
 import { rulesOutRefunds } from './dispute.js';
 import { dashboardRefundsFor, isLive, refundUnder, totalOf } from './money-facts.js';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
+import type { OrderFacts, OwnRefund, PaymentRecord, SettledRefund } from './money-facts.js';
 import type { Money, OtherRefund } from './order-money.js';
 
 export type AnyRefund = OwnRefund | OtherRefund;
@@ -17,15 +17,23 @@ export interface FailedRefund {
 /** A refund with its times. */
 interface Attempt {
   readonly refund: AnyRefund;
-  readonly createdMs: number;
+  readonly atMs: number;
   /** When the order learned of it. A read that shows both a failure and a dashboard refund gives them the same time. */
   readonly knownMs: number;
-  /** When the order learned that it has failed, and how much the customer then lacked. */
-  readonly failure?: { readonly knownMs: number; readonly amount: number };
+  readonly failure?: Failure;
+}
+
+interface Failure {
+  /** When the order learned of it. */
+  readonly knownMs: number;
+  /** What the customer then lacked. */
+  readonly amount: number;
+  /** The IDs of refunds that replace it although they came before the failure. */
+  readonly rivals?: readonly string[];
 }
 
 interface Debt extends FailedRefund {
-  readonly sinceMs: number;
+  readonly failure: Failure;
   amountOwed: number;
   readonly replacedBy: AnyRefund[];
 }
@@ -43,32 +51,37 @@ export function failedRefundsOf(
   money: Money,
   refundIdOf: (refund: AnyRefund) => string,
 ): readonly FailedRefund[] {
-  // A cancelled order shows such money as `amountKept`.
-  if (order.status !== 'confirmed' || [...own, ...money.others].every(isLive)) return [];
-  const debts = debtsOf([
+  if ([...own, ...money.others].every(isLive)) return [];
+  const events = [
     ...own.map((one) => ofOwn(one, record, money)),
     ...money.others.filter(({ partOf }) => !partOf).map((one) => ofOther(one, own, record)),
-  ]);
-  for (const { refundId, amount, at } of order.settledRefunds ?? []) {
-    // If the refund was replaced, the payment stands for the replacement that has failed since.
-    const known = debts.filter(({ sinceMs }) => sinceMs <= Date.parse(at));
-    repay([...debts.filter(({ refund }) => refundIdOf(refund) === refundId), ...known], amount);
-  }
-  const payable = rulesOutRefunds(money.dispute) ? 0 : money.remainder;
-  repay(debts, debts.reduce((sum, { amountOwed }) => sum + amountOwed, 0) - payable);
-  return debts;
-}
+    ...(order.settledRefunds ?? []).map((settled) => ({ settled, atMs: Date.parse(settled.at) })),
+  ].sort((one, other) => one.atMs - other.atMs);
 
-function debtsOf(attempts: readonly Attempt[]): Debt[] {
   const debts: Debt[] = [];
-  const oldestFirst = attempts.toSorted((one, other) => one.createdMs - other.createdMs);
-  for (const { refund, knownMs, failure } of oldestFirst) {
-    const known = debts.filter(({ sinceMs }) => sinceMs <= knownMs);
-    for (const debt of repay(known, refund.amount)) debt.replacedBy.push(refund);
-    if (failure)
-      debts.push({ refund, sinceMs: failure.knownMs, amountOwed: failure.amount, replacedBy: [] });
+  for (const event of events) {
+    if ('settled' in event) settle(event.settled, event.atMs);
+    else addAttempt(event);
   }
+  // A cancelled order shows its debt as `amountKept`.
+  const isPayable = order.status === 'confirmed' && !rulesOutRefunds(money.dispute);
+  const owed = debts.reduce((sum, { amountOwed }) => sum + amountOwed, 0);
+  repay(debts, owed - (isPayable ? money.remainder : 0));
   return debts;
+
+  function addAttempt({ refund, knownMs, failure }: Attempt): void {
+    const replaced = debts.filter(
+      (debt) => debt.failure.knownMs <= knownMs || debt.failure.rivals?.includes(refund.id),
+    );
+    for (const debt of repay(replaced, refund.amount)) debt.replacedBy.push(refund);
+    if (failure) debts.push({ refund, failure, amountOwed: failure.amount, replacedBy: [] });
+  }
+
+  /** If the refund was replaced, the payment stands for the replacement that has failed since. */
+  function settle({ refundId, amount }: SettledRefund, atMs: number): void {
+    const named = debts.filter(({ refund }) => refundIdOf(refund) === refundId);
+    repay([...named, ...debts.filter(({ failure }) => failure.knownMs <= atMs)], amount);
+  }
 }
 
 /** Takes an amount off the debts, in their order. @returns those that it has lowered. */
@@ -91,7 +104,7 @@ function ofOwn(
   { matched, others }: Money,
 ): Attempt {
   const createdMs = refund.createdAt.getTime();
-  const attempt = { refund, createdMs, knownMs: createdMs };
+  const attempt = { refund, atMs: createdMs, knownMs: createdMs };
   const reported = matched.get(refund.id);
   // The provider may pay a refund although its call was rejected.
   if (isLive(refund) || (refund.state === 'refused' && reported && isLive(reported)))
@@ -99,7 +112,14 @@ function ofOwn(
   const seenMs = reported && seenAtMs(record, `${reported.id}:failed`);
   const paid = totalOf(others.filter((one) => one.partOf === refund.id && isLive(one)));
   const knownMs = seenMs ?? refund.failedAt?.getTime() ?? createdMs;
-  return { ...attempt, failure: { knownMs, amount: refund.amount - paid } };
+  // The provider rejects a refund whose money a dashboard refund has just taken.
+  const rivals = refund.state === 'refused' ? dashboardRefundsFor(refund, record) : [];
+  const failure = {
+    knownMs,
+    amount: refund.amount - paid,
+    rivals: rivals.filter(isLive).map(({ id }) => id),
+  };
+  return { ...attempt, failure };
 }
 
 function ofOther(
@@ -108,7 +128,7 @@ function ofOther(
   record: PaymentRecord | null,
 ): Attempt {
   const createdMs = Date.parse(refund.createdAt);
-  const attempt = { refund, createdMs, knownMs: seenAtMs(record, refund.id) ?? createdMs };
+  const attempt = { refund, atMs: createdMs, knownMs: seenAtMs(record, refund.id) ?? createdMs };
   if (isLive(refund)) return attempt;
   // Someone may have made it in place of these, which still stand for their money.
   const unsent = own.filter(

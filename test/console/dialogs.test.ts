@@ -161,6 +161,27 @@ describe('the dialogs of the support console', function () {
       assert.doesNotMatch(await dialog().innerText(), /Send again/);
     });
 
+    it('asks again before it repeats a request beside a colleague’s refund', async () => {
+      await page.route('**/refunds', (route) =>
+        route.request().method() === 'POST' ? route.fulfill({ status: 504 }) : route.continue(),
+      );
+      await Promise.all([
+        page.waitForResponse((response) => response.status() === 504),
+        confirm('Refund $15.00'),
+      ]);
+      await page.reload();
+      await page.unrouteAll();
+      await refund({ amount: 1500, who: 'bob' });
+      await page.reload();
+
+      await press('Refund');
+      await sees(dialog(), 'has changed', 'refunded $15.00');
+      await confirm('Send again');
+
+      await dialog().locator('input:focus:invalid').waitFor();
+      assert.equal((await refunds()).length, 1);
+    });
+
     /** The refund succeeds, but the page gets a proxy's error. */
     async function loseResponse(): Promise<void> {
       await page.route('**/refunds', async (route) => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Browser, Locator, Page } from 'playwright-core';
 import type { OrderDocument } from '../../src/orders/documents.js';
+import { command } from '../cli/command.js';
 import { heal } from '../support/heal.js';
 import { shortTimeoutStack } from '../support/stack.js';
 import type { RunningStack } from '../support/stack.js';
@@ -95,6 +96,7 @@ describe('what the console says about money', () => {
   });
 
   it('shows a retry that is rejected again, and counts the unit only once it is back', async () => {
+    await command(stack.env, ['stock', 'set', 'MUG', '100']);
     await place({ items: [{ sku: 'MUG', quantity: 2 }] });
     const path = await stuckRefund({
       amount: 4_500,

@@ -49,6 +49,21 @@ const CASES: readonly (readonly [string, (story: Story) => Story, Record<string,
     { 'own-1': 500, 'own-2': 0 },
   ],
   [
+    'nothing if one failure is paid outside, and a later one is replaced',
+    (s) => failed(failed(s, 900).settleRefund(), 600).ownRefund(600),
+    { 'own-1': 0, 'own-2': 0 },
+  ],
+  [
+    'nothing if a dashboard refund has taken the money of a rejected one',
+    (s) => s.stuckRefund(2_000).dashboardRefund(2_000).refundIsRejected(),
+    { 'own-1': 0 },
+  ],
+  [
+    'a rejected one whose dashboard refund has failed too, once',
+    (s) => s.stuckRefund(900).dashboardRefund(900, 'failed').refundIsRejected(),
+    { 'own-1': 900, re_1: 0 },
+  ],
+  [
     'a failed dashboard refund',
     (s) => s.ownRefund(400).dashboardRefund(400).refundEnds('failed'),
     { re_2: 400 },
@@ -98,6 +113,18 @@ describe('what failed refunds still owe', () => {
   it('is left to `amountKept` in a cancelled order', () => {
     const story = new Story('needs_attention').compensationSucceeds().refundEnds('failed');
 
-    assert.deepEqual([owedIn(story), story.money.amountKept], [{}, 3_000]);
+    assert.deepEqual([owedIn(story), story.money.amountKept], [{ re_1: 0 }, 3_000]);
+  });
+
+  it('names its replacement in a cancelled order too', () => {
+    const story = new Story('needs_attention').compensationSucceeds().refundEnds('failed');
+    const { order, own, record, money } = failed(story.ownRefund(3_000).refundEnds('failed'), 500);
+
+    const replaced = failedRefundsOf(order, own, record, money, ({ id }) => id);
+
+    assert.deepEqual(
+      replaced.map(({ replacedBy }) => replacedBy.map(({ id }) => id)),
+      [['own-1'], ['own-2'], []],
+    );
   });
 });

@@ -85,6 +85,12 @@ export class Story {
       : this.#add(last.amount, status, { refundKey: last.key });
   }
 
+  /** The provider rejects the newest own refund's call. */
+  refundIsRejected(): this {
+    this.#change(this.own.length, { status: 'failed', state: 'refused', failedAt: this.tick() });
+    return this;
+  }
+
   dashboardRefund(amount: number, status: Status = 'succeeded'): this {
     return this.#add(amount, status);
   }

@@ -125,6 +125,20 @@ describe('the filter changedFrom', () => {
     });
   }
 
+  it('finds a resolve that holds a call, and the end of its hold', async () => {
+    const id = await order();
+
+    for (const sql of [
+      `insert into held_resolves values ($1, $1, '{}')`,
+      'delete from held_resolves where saga_id = $1',
+    ]) {
+      const from = await now();
+      await database.pool.query(sql, [id]);
+
+      assert.deepEqual(await list(from), [id], sql);
+    }
+  });
+
   it('leaves updated_at alone, and takes no check or repeated read for a change', async () => {
     const id = await order();
     await refund(id);

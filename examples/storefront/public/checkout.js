@@ -3,6 +3,7 @@
  * known. A double click, a reload and the return from the bank all send the same attempt, and so get the same order.
  */
 const OUTCOMES = ['confirmed', 'cancelled', 'failed', 'rejected'];
+const KEEP_MS = 60 * 60_000;
 
 export const savedAttempt = () => JSON.parse(sessionStorage.getItem('attempt'));
 
@@ -11,7 +12,7 @@ export const savedOutcome = () => JSON.parse(sessionStorage.getItem('outcome'));
 export const forgetOutcome = () => sessionStorage.removeItem('outcome');
 
 export function beginAttempt(cart, paymentMethod) {
-  const attempt = { key: crypto.randomUUID(), cart, paymentMethod };
+  const attempt = { key: crypto.randomUUID(), cart, paymentMethod, begunAt: Date.now() };
   sessionStorage.setItem('attempt', JSON.stringify(attempt));
 }
 
@@ -22,6 +23,14 @@ export function beginAttempt(cart, paymentMethod) {
 export function resumeAttempt(orderId) {
   const attempt = localStorage.getItem(`attempt:${orderId}`);
   if (attempt && !savedAttempt()) sessionStorage.setItem('attempt', attempt);
+}
+
+/** An attempt has a key that can cancel its order, so the browser keeps it no longer than a visit to the bank can take. */
+export function forgetOldAttempts() {
+  for (const [name, text] of Object.entries(localStorage)) {
+    if (name.startsWith('attempt:') && Date.now() - JSON.parse(text).begunAt > KEEP_MS)
+      localStorage.removeItem(name);
+  }
 }
 
 /** Returns the server's result, or an `error` that says why there is none. Without a body, it sends a GET. */

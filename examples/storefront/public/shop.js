@@ -2,6 +2,7 @@
 import {
   beginAttempt,
   finish,
+  forgetOldAttempts,
   forgetOutcome,
   pause,
   resumeAttempt,
@@ -17,6 +18,7 @@ const { products, currency, maxQuantity, stripe } = await loadShop();
 const dollars = new Intl.NumberFormat('en-US', { style: 'currency', currency });
 const money = (cents) => dollars.format(cents / 100);
 
+forgetOldAttempts();
 // The demo's bank adds this to the order's returnUrl.
 const returnedOrderId = new URLSearchParams(location.search).get('orderId');
 if (returnedOrderId) resumeAttempt(returnedOrderId);
@@ -223,7 +225,11 @@ document.onvisibilitychange = () => document.hidden || followOrder();
 render();
 if (savedAttempt()) showPlacing();
 else if (returnedOrderId)
-  say('wait', 'You ordered in another browser', 'Go back to it to see how your order ended.');
+  say(
+    'wait',
+    'This browser does not know that order',
+    'You placed it in another browser, or over an hour ago.',
+  );
 else if (savedOutcome()) showOutcome(savedOutcome());
 void followOrder();
 

@@ -30,6 +30,8 @@ interface ConfirmDialogProps extends DialogProps {
   readonly confirm: string;
   /** What the user's decision rests on. If that changes, the dialog asks again. */
   readonly factsOf?: (details: OrderDetails) => unknown;
+  /** Whether those facts had changed before the dialog opened. */
+  readonly isOutdated?: boolean;
   /** Why the action is not possible, if it is not. The dialog then says only that. */
   readonly obstacleOf: (details: OrderDetails) => string | undefined;
   /** @throws Error that the dialog shows. */
@@ -53,6 +55,7 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
   const obstacle = obstacleOf(details);
   const facts = JSON.stringify(factsOf?.(details));
   const [firstFacts] = useState(facts);
+  const hasChanged = facts !== firstFacts || (confirmed ?? props).isOutdated;
 
   // If this read fails, the page's next poll says so.
   const catchUp = (): Promise<unknown> => read().catch(() => undefined);
@@ -103,7 +106,7 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
         {obstacle === undefined && (
           <>
             {children}
-            {facts !== firstFacts && <ChangeCheck key={facts} details={details} />}
+            {hasChanged && <ChangeCheck key={facts} details={details} />}
             <Failure text={failure} />
           </>
         )}
@@ -127,7 +130,7 @@ function ChangeCheck({ details: { order, refunds } }: Pick<DialogProps, 'details
   return (
     <div class="card stuck" role="alert">
       <p>
-        <strong>The order has changed since you opened this dialog.</strong>
+        <strong>The order has changed since you began.</strong>
       </p>
       <p>It now says: {moneyStatement(order, refunds)}.</p>
       <label class="choice">

@@ -104,8 +104,11 @@ export function RefundDialog(props: DialogProps) {
   const dialog = { ...props, title, factsOf, obstacleOf, send };
   if (kept !== null) {
     const { amount, restock } = kept.body;
+    const hasOtherRefund = details.refunds.some(
+      ({ refundId }) => !kept.earlier?.includes(refundId),
+    );
     return (
-      <ConfirmDialog {...dialog} confirm="Send again">
+      <ConfirmDialog {...dialog} confirm="Send again" isOutdated={hasOtherRefund}>
         <p>
           It is not known whether your {refundName(amount, currency)}
           {restock && amount > 0 ? ' with restock' : ''} was made. Send it again: it keeps its

@@ -156,9 +156,22 @@ describe('the storefront on the demo provider', function () {
 
       await stranger.page.goto(`${shop.url}?orderId=${orderId}`);
 
-      await stranger.reads('You ordered in another browser');
+      await stranger.reads('This browser does not know that order');
       assert.doesNotMatch(await stranger.page.locator('#checkout').innerText(), /ORD-|mug|24/);
       await stranger.leave();
+    });
+
+    it('forgets an attempt that went to the bank after an hour', async () => {
+      await payWith('A card with 3-D Secure');
+      await customer.button('Approve').click();
+      await customer.reads('You paid $24.00');
+      const { orderId } = (await shop.newOrders())[0]!;
+
+      await customer.page.clock.setFixedTime(Date.now() + 61 * 60_000);
+      await customer.page.goto(`${shop.url}?orderId=${orderId}`);
+
+      await customer.reads('This browser does not know that order');
+      assert.equal(await customer.page.evaluate('localStorage.length'), 0);
     });
 
     it('keeps its key after a proxy’s 502', async () => {
