@@ -153,7 +153,7 @@ describe('cancel --all', () => {
   });
 
   it('stops if the token may not cancel', async () => {
-    const ids = Array.from({ length: 20 }, (_, index) => `o${index}`);
+    const ids = Array.from({ length: 200 }, (_, index) => `o${index}`);
     pages = [ids.map((id) => order(id))];
     rejections = Object.fromEntries(ids.map((id) => [id, [[403, 'forbidden']]]));
 

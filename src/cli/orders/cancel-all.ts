@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import pLimit from 'p-limit';
 import { slugOf } from '../../client/errors.js';
 import { failingCallsOf } from '../../domain/failing-calls.js';
@@ -8,8 +9,11 @@ import { plain } from '../terminal.js';
 import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.js';
 import type { Api } from './shop.js';
 
-/** An order can still be charged until its cancel is stored, so several are sent at once. */
-const CONCURRENT_CANCELS = 5;
+/**
+ * An order can still be charged until its cancel is stored. With only a few at once, the later cancels would wait for the
+ * compensations of the first.
+ */
+const CONCURRENT_CANCELS = 50;
 
 /** These rejections are about the token or `--who`, so every order would get them. */
 const COMMON_STATUSES = new Set([400, 401, 403]);
@@ -85,6 +89,7 @@ async function cancelEach(
   const { terminal } = api;
   const fatal: unknown[] = [];
   let exitCode: ExitCode = EXIT.done;
+  setMaxListeners(0, api.interrupted);
   await pLimit(CONCURRENT_CANCELS).map(orderIds, async (orderId) => {
     if (fatal.length === 0) await cancelOne(orderId).catch((error: unknown) => fatal.push(error));
   });
