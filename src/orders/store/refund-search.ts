@@ -11,7 +11,7 @@ export async function ordersOfRefund(pool: pg.Pool, text: string): Promise<reado
 }
 
 /**
- * A refund that was made at the provider has no row, and `documentOfReported` derives its ID. The limit skips the scan
+ * A refund that was made at the provider has no row, and `refundIdOf` derives its ID. The limit skips the scan
  * for those if the first branch has a match. The scan is short, because an ordinary order has no row in `order_payments`.
  */
 const ORDER_OF_REFUND = `
