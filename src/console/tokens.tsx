@@ -1,7 +1,7 @@
 import type { TargetedEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { onRejectedToken, shopOf } from './shop.js';
-import { useSessionState } from './session-state.js';
+import { endSession, useSessionState } from './session-state.js';
 
 /** An empty string stands for no token. */
 interface Entered {
@@ -24,6 +24,7 @@ export interface Tokens extends Entered {
 }
 
 const KINDS = ['tenant', 'operator'] as const;
+const STORED_AS = 'order-desk-tokens';
 
 /** The public tokens of `npm start`. */
 const DEMO: Entered = { tenant: 'demo-token', operator: 'ops-token' };
@@ -56,7 +57,7 @@ type Callers = ReadonlyMap<string, Caller>;
 
 /** A new tab signs in with the demo tokens, if they work. @returns undefined until the tokens are checked. */
 export function useSession(): Session | undefined {
-  const [entered, enter] = useSessionState<Entered | null>('order-desk-tokens', null);
+  const [entered, enter] = useSessionState<Entered | null>(STORED_AS, null);
   const isSignedOut = entered !== null && tokenOf(entered) === '';
   const candidates = entered === null || isSignedOut ? DEMO : entered;
   const callers = useCallers(candidates);
@@ -76,9 +77,9 @@ export function useSession(): Session | undefined {
       .join(' '),
     enter,
     signOut() {
-      // Stored requests hold tokens and customers' data too.
-      sessionStorage.clear();
       enter(NONE);
+      // Stored requests hold tokens and customers' data too.
+      endSession(STORED_AS);
     },
   };
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import type { Route } from 'playwright-core';
 import { command } from '../cli/command.js';
 import { checkPage, sees } from './page.js';
 import { useTab } from './tab.js';
@@ -40,6 +41,23 @@ describe('signing in to the console', () => {
 
       await sees(tab.main(), 'Sign in');
       assert.deepEqual(await fields(), ['', '']);
+      const stored = await tab.page.evaluate<string>('JSON.stringify(sessionStorage)');
+      assert.doesNotMatch(stored, /proxied-token/);
+    });
+
+    it('stores nothing when a response arrives after the sign-out', async () => {
+      await paste('Tenant', 'proxied-token');
+      await tab.page.getByRole('link', { name: 'Playground' }).click();
+      const held = new Promise<Route>((resolve) => {
+        void tab.page.route('**/orders', resolve, { times: 1 });
+      });
+      await tab.button('Place order').click();
+      const request = await held;
+      await tab.button('Sign out').click();
+
+      await request.continue();
+
+      await tab.page.waitForURL(/ORD-/);
       const stored = await tab.page.evaluate<string>('JSON.stringify(sessionStorage)');
       assert.doesNotMatch(stored, /proxied-token/);
     });
