@@ -8,6 +8,7 @@ import type { Order } from '../../src/domain/order.js';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/records.js';
 import { ORDERS_TABLE } from '../../src/orders/store/order-rows.js';
 import { createRecords } from '../../src/saga/postgres/records.js';
+import { readFailingCalls, withOpenWork } from '../../src/orders/store/open-work.js';
 import { createOrderChanges } from '../../src/orders/store/order-changes.js';
 import { createOrderEvidence } from '../../src/orders/store/order-evidence.js';
 import { createOrderLists } from '../../src/orders/store/order-lists.js';
@@ -370,6 +371,8 @@ describe('every statement on idempotency records and orders', () => {
     await stores.orders.plannedSteps();
     await stores.orders.withUnreadablePayment(7);
     await stores.orders.mirrorHealth();
+    await readFailingCalls(recording(database.pool, executed));
+    await withOpenWork(recording(database.pool, executed), [owned.orderId]);
     const payments = createPaymentStore(recording(database.pool, executed), LIMITS);
     await payments.requestOutdated();
     await payments.requestCancel('ORD-1', 'payment-refunded');
