@@ -23,7 +23,7 @@ public class Shop {
     check("/problems/request-in-progress", problemOf(() -> api.placeOrder(key, order, null)));
     check("/problems/idempotency-key-reused", problemOf(() -> api.placeOrder(key, other, null)));
 
-    Order listed = api.listOrders(null, null, "user-java", null, null, null, null, null, null, null, null).getOrders().get(0);
+    Order listed = api.listOrders(null, null, "user-java", null, null, null, null, null, null, null, null, null).getOrders().get(0);
     Order read = api.readOrder(id);
     check(read.getOrderId(), listed.getOrderId());
 
