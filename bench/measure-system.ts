@@ -59,13 +59,6 @@ export async function measureSystem(contender: Contender, run: SystemRun): Promi
   }
 }
 
-/** Not `AbortSignal.timeout`: inside `AbortSignal.any`, Node 20 may collect it before it fires. */
 function limited({ signal }: SystemRun, seconds: number): AbortSignal {
-  const limitMs = seconds * 1_000 + PHASE_TIMEOUT_MS;
-  const timeout = new AbortController();
-  setTimeout(
-    () => timeout.abort(new Error(`not finished after ${limitMs / 1_000} s`)),
-    limitMs,
-  ).unref();
-  return AbortSignal.any([signal, timeout.signal]);
+  return AbortSignal.any([signal, AbortSignal.timeout(seconds * 1_000 + PHASE_TIMEOUT_MS)]);
 }

@@ -2,18 +2,11 @@
 import { readFileSync } from 'fs';
 
 const { engines } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
-const [major, minor] = process.versions.node.split('.').map(Number);
+const oldest = Number(engines.node.replace('>=', ''));
 
-/** Each range is `^major.minor` or `>=major.minor`. */
-const isSupported = engines.node.split(' || ').some((range) => {
-  const [oldestMajor, oldestMinor] = range.match(/\d+/g).map(Number);
-  if (major === oldestMajor) return minor >= oldestMinor;
-  return range.startsWith('>=') && major > oldestMajor;
-});
-
-if (!isSupported) {
+if (parseInt(process.versions.node, 10) < oldest) {
   process.stderr.write(
-    `Order Saga needs Node ${engines.node}, but this is Node ${process.versions.node}. Install the current LTS version.\n`,
+    `Order Saga needs Node ${oldest} or newer, but this is Node ${process.versions.node}.\n`,
   );
   process.exit(2);
 }

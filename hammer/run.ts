@@ -249,7 +249,6 @@ async function run(
     const forecast = overtimeMinutes > 0 && coverage.watch(ordering.signal);
     await sleep(WARM_UP_MS);
     phase('faults', 'all faults, several at a time');
-    // Avoid AbortSignal.timeout: inside AbortSignal.any, Node 20 may collect it before it fires.
     const injecting = new AbortController();
     const loading = new AbortController();
     interrupted.signal.addEventListener('abort', () =>

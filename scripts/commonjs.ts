@@ -18,7 +18,7 @@ const OPTIONS = {
   absWorkingDir: ROOT,
   format: 'cjs',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
 } satisfies BuildOptions;
 
 const installed = (...path: string[]): string => join(ROOT, 'node_modules', ...path);

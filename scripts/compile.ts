@@ -27,7 +27,7 @@ export async function compile(): Promise<void> {
     outdir: dist,
     write: false,
     platform: 'node',
-    target: 'es2023',
+    target: 'node26',
     charset: 'utf8',
     sourcemap: true,
     sourcesContent: false,

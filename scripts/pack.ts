@@ -8,12 +8,10 @@ import { fileURLToPath } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
-/** Wider than the app's, whose API has a dependency that needs `require` of an ES module. */
-const ENGINES = { node: '>=20.19' };
-
 export interface AppManifest {
   readonly version: string;
   readonly license: string;
+  readonly engines: { readonly node: string };
   readonly dependencies: Readonly<Record<string, string>>;
 }
 
@@ -35,11 +33,11 @@ export function pack(
   const staging = mkdtempSync(join(tmpdir(), 'order-saga-pack-'));
   try {
     const app = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as AppManifest;
-    const { version, license } = app;
+    const { version, license, engines } = app;
     const shared = {
       version,
       license,
-      engines: ENGINES,
+      engines,
       private: true,
       sideEffects: false,
     };

@@ -31,9 +31,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
-      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
 
   platforms:
@@ -41,7 +40,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-24.04, macos-15]
-        node: ['20.19', '22.12', '24', '26']
     runs-on: ${{ matrix.os }}
     timeout-minutes: 40
     steps:
@@ -50,14 +48,13 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
-      - if: matrix.node == '26'
-        run: npm install --global npm@12
+      - run: npm install --global npm@12
       - run: npm ci
       - run: npm test
       - if: runner.os == 'Linux'
-        run: .ci/smoke && npx mocha test/e2e/packages/{app,client,core}.test.ts
+        run: npx mocha test/e2e/packages/{app,client,core}.test.ts
 
   slow:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -87,15 +84,19 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.11'
+          python-version: '3.15'
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - if: matrix.script == 'test -- deploy'
         id: tools
         uses: mamba-org/setup-micromamba@v3
@@ -123,7 +124,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm audit --omit=dev
 
   containers:
@@ -135,7 +136,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm test -- containers

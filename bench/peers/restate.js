@@ -15,7 +15,7 @@ import {
   serve as serveEndpoint,
   service,
   TerminalError,
-} from './restate-sdk.js';
+} from '@restatedev/restate-sdk';
 import * as clients from '@restatedev/restate-sdk-clients';
 import { serve, settings } from './entry.js';
 import { cancelled, CONFIRMED, createSteps, Limited, Rejected } from './steps.js';

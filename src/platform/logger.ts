@@ -1,4 +1,3 @@
-import { types } from 'node:util';
 import { pino, stdSerializers } from 'pino';
 import type { DestinationStream, Logger } from 'pino';
 import { standardOutput } from './standard-output.js';
@@ -32,7 +31,7 @@ export function createLogger(
  */
 function errorForLog(error: unknown): unknown {
   // Under a debugger, a workflow's error comes from the sandbox as it is.
-  if (!(error instanceof Error || types.isNativeError(error))) return error;
+  if (!(error instanceof Error || Error.isError(error))) return error;
   const { type, message, stack, code } = stdSerializers.err(error);
   return { type, message, stack, ...(typeof code === 'string' && { code }) };
 }

@@ -14,7 +14,7 @@ const MAX_WAITING = 1_000_000;
 /** How long an exit waits for a slow reader to take the last lines. */
 const FLUSH_TIMEOUT_MS = 1_000;
 
-/** Without `bigint`, the stats of a pipe stay in a buffer that Node 20's `realpathSync` reads. It then skips pnpm's links. */
+/** Without `bigint`, the stats of a pipe stay in a buffer that Node 26.2's `realpathSync` reads. It then skips pnpm's links. */
 export const outputStats = (): BigIntStats => fstatSync(STDOUT, { bigint: true });
 
 export function standardOutput(): DestinationStream {

@@ -3,7 +3,7 @@ import { mock } from 'node:test';
 import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { unknownOutcome } from '../../src/activities/call-failures.js';
 import type { TimedResponse } from '../../src/activities/call-failures.js';
 import { maxBackoffMs } from '../../src/saga/common/index.js';
@@ -139,7 +139,7 @@ describe('the delay after a response with Retry-After', () => {
 
   it('differs from the requested one only within the rule’s three limits', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.record({
           attempt: fc.integer({ min: 1, max: 40 }),
           spent: fc.nat(900),

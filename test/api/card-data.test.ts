@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createRandom } from '../support/random.js';
 import { findCardNumber, isCardNumber } from '../../src/api/hooks/card-data.js';
 import type { JsonPath } from '../../src/api/hooks/card-data.js';
@@ -79,7 +79,7 @@ describe('card data', () => {
     assert.deepEqual(numbers.filter(isCardNumber), []);
   });
 
-  it('is found in every string and field name of a body, except in a SKU', () => {
+  it('is found in every string and field name of a body, except in a SKU', async () => {
     const card = '4111111111111111';
     const isSku = (at: JsonPath): boolean => at.join() === 'items,0,sku';
     const name = fc.stringMatching(/^[a-z]{1,4}$/);
@@ -91,7 +91,7 @@ describe('card data', () => {
         leaf,
       );
 
-    fc.assert(
+    await fc.assert(
       fc.property(path, (steps) => {
         assert.deepEqual(findCardNumber(build(steps, card), isSku), steps);
         assert.deepEqual(findCardNumber(build(steps, { [card]: 1 }), isSku), steps);
@@ -159,10 +159,10 @@ describe('card data', () => {
     });
   }
 
-  it('ignores random UUIDs, which are common as keys', () => {
-    const rejected = fc.sample(fc.noBias(fc.uuid({ version: 4 })), 20_000).filter(isCardNumber);
+  it('ignores random UUIDs, which are common as keys', async () => {
+    const uuids = await fc.sample(fc.noBias(fc.uuid({ version: 4 })), { numRuns: 20_000 });
 
-    assert.deepEqual(rejected, []);
+    assert.deepEqual(uuids.filter(isCardNumber), []);
   });
 
   it('mistakes few random numeric IDs for card numbers', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http2';
+import type { ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { until } from '../support/until.js';
 import { startApi } from './stack.js';
@@ -10,7 +11,7 @@ describe('/readyz', () => {
     it(`names the credentials if Temporal returns the gRPC code ${code}`, async () => {
       const rejection = { ':status': 200, 'content-type': 'application/grpc', 'grpc-status': code };
       const server = createServer().on('stream', (stream) =>
-        stream.resume().respond(rejection, { endStream: true }),
+        (stream as ServerHttp2Stream).resume().respond(rejection, { endStream: true }),
       );
       await once(server.listen(0, '127.0.0.1'), 'listening');
       const api = await startApi({

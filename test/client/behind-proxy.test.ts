@@ -38,7 +38,7 @@ const ORDERS = Array.from({ length: 500 }, (_, index) => {
   return { kind, body, idempotencyKey: `order-${index}` } as const;
 });
 
-/** Node 20's `fetch` adds a second length, which the `undici` package rejects if it was loaded first. */
+/** The proxy may cut a body, so its length is counted again. */
 const withoutLength = (headers: [string, string][]) =>
   Object.fromEntries(headers.filter(([name]) => name !== 'content-length'));
 
@@ -142,7 +142,7 @@ describe('guarantee: the client, behind a proxy that loses responses and sends i
       `http://127.0.0.1:${stack.env['PORT'] ?? ''}${request.url ?? ''}`,
       {
         method: request.method ?? 'GET',
-        headers: withoutLength(Object.entries(request.headers as Record<string, string>)),
+        headers: request.headers as Record<string, string>,
         body: (await text(request)) || null,
       },
     );

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CURRENCIES } from '../../src/domain/currencies.js';
 import { formatMoney } from '../../src/domain/money.js';
 import { toMajorUnits, toMinorUnits } from '../../src/console/amount.js';
@@ -72,11 +72,11 @@ describe('amounts typed in the console', () => {
     }
   });
 
-  it('read back as the amount that was shown', () => {
+  it('read back as the amount that was shown', async () => {
     const isSame = (minor: number, currency: string): boolean =>
       toMinorUnits(toMajorUnits(minor, currency), currency) === minor;
 
-    fc.assert(fc.property(fc.maxSafeNat(), fc.constantFrom('JPY', 'USD', 'KWD'), isSame), {
+    await fc.assert(fc.property(fc.maxSafeNat(), fc.constantFrom('JPY', 'USD', 'KWD'), isSame), {
       seed: 1,
     });
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { amountDisputed } from '../../src/domain/dispute.js';
 import { isLive, totalOf, withView } from '../../src/domain/money-facts.js';
 import type { OwnRefund, PaymentRecord } from '../../src/domain/money-facts.js';
@@ -69,7 +69,10 @@ const HOLDS: Readonly<Record<string, Event>> = {
 };
 
 /** Checks a rule after each event of random stories. */
-function always(events: typeof EVENTS, rule: (story: Story, shuffle: Shuffle) => void): void {
+async function always(
+  events: typeof EVENTS,
+  rule: (story: Story, shuffle: Shuffle) => void,
+): Promise<void> {
   const property = fc.property(
     fc.constantFrom('confirmed', 'needs_attention'),
     fc.array(fc.tuple(fc.constantFrom(...Object.keys(events)), choices), {
@@ -89,7 +92,7 @@ function always(events: typeof EVENTS, rule: (story: Story, shuffle: Shuffle) =>
       }
     },
   );
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 }
 
 type Shuffle = <Item>(items: readonly Item[]) => Item[];
@@ -113,14 +116,14 @@ const amountsOf = (money: Money) => [
 ];
 
 describe('the money of an order, after any events,', () => {
-  it('has no amount that is negative or a fraction', () => {
-    always(ALL, ({ money }) => {
+  it('has no amount that is negative or a fraction', async () => {
+    await always(ALL, ({ money }) => {
       for (const amount of amountsOf(money)) assert.ok(Number.isInteger(amount) && amount >= 0);
     });
   });
 
-  it('is what the provider reports and the open refunds, unless an operator has resolved', () => {
-    always(EVENTS, ({ money, view, own }) => {
+  it('is what the provider reports and the open refunds, unless an operator has resolved', async () => {
+    await always(EVENTS, ({ money, view, own }) => {
       const reported = (status: string) =>
         totalOf(view.providerRefunds.filter((one) => one.status === status));
       const open = own.filter(
@@ -136,8 +139,8 @@ describe('the money of an order, after any events,', () => {
     });
   });
 
-  it('counts each unit once, and only if it was paid, when resolves are held', () => {
-    always({ ...EVENTS, ...HOLDS }, ({ money, view, own, order }) => {
+  it('counts each unit once, and only if it was paid, when resolves are held', async () => {
+    await always({ ...EVENTS, ...HOLDS }, ({ money, view, own, order }) => {
       if (order.status !== 'confirmed') return;
       const paid = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
       const outside = own.reduce((sum, one) => sum + paidOutsideFor(one, money), 0);
@@ -146,16 +149,16 @@ describe('the money of an order, after any events,', () => {
     });
   });
 
-  it('never asks for more than the provider holds', () => {
-    always(ALL, (story) => {
+  it('never asks for more than the provider holds', async () => {
+    await always(ALL, (story) => {
       const held = Math.max(0, story.unrefunded - amountDisputed(story.view.dispute));
 
       assert.ok(totalOf([...story.dues.values()]) <= held);
     });
   });
 
-  it('adds up to the charge, and to more only if nothing is left to return', () => {
-    always(ALL, ({ money, order, own, view }) => {
+  it('adds up to the charge, and to more only if nothing is left to return', async () => {
+    await always(ALL, ({ money, order, own, view }) => {
       // It does not record what it has settled.
       const hasOldResolve = money.covers.compensation && !money.covers.compensation.resolve?.terms;
       if (order.status === 'needs_attention' || hasOldResolve) return;
@@ -180,8 +183,8 @@ describe('the money of an order, after any events,', () => {
     });
   });
 
-  it('does not depend on the order in which the provider’s reports arrive', () => {
-    always(ALL, (story, shuffle) => {
+  it('does not depend on the order in which the provider’s reports arrive', async () => {
+    await always(ALL, (story, shuffle) => {
       const { order, own, record, views } = story;
       const { followsCompensation } = record!;
       // The mirror had read the first view, and then gets all of them at once, in any order.
@@ -201,8 +204,8 @@ describe('the money of an order, after any events,', () => {
     });
   });
 
-  it('does not depend on the order in which a report lists its refunds', () => {
-    always(ALL, ({ order, own, record, view, money }, shuffle) => {
+  it('does not depend on the order in which a report lists its refunds', async () => {
+    await always(ALL, ({ order, own, record, view, money }, shuffle) => {
       const shuffled = {
         ...record!,
         view: { ...view, providerRefunds: shuffle(view.providerRefunds) },

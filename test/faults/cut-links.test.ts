@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { heal } from '../support/heal.js';
 import { ended, held } from '../support/money.js';
 import { SEED } from '../support/seed.js';
@@ -137,7 +137,7 @@ describe('faults: a connection between two processes is cut, slow or corrupted',
   it('loses and duplicates nothing when all connections are cut one by one and restored in another order', async () => {
     const seed = Number(process.env['FAULTS_SEED'] ?? SEED);
     const everyLink = fc.shuffledSubarray([...LINKS], { minLength: LINKS.length });
-    const [cutting = [], restoring = []] = fc.sample(everyLink, { seed, numRuns: 2 });
+    const [cutting = [], restoring = []] = await fc.sample(everyLink, { seed, numRuns: 2 });
     const keys = Array.from({ length: 16 }, () => randomUUID());
     // Keep one order open until all connections are cut. Otherwise the cuts might affect nothing.
     await rig.inventory.faults([{ operation: 'reserve', fault: 'hold' }]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ended } from '../support/money.js';
 import { SEED } from '../support/seed.js';
 import { retried } from '../support/wire.js';
@@ -190,7 +190,7 @@ describe('faults: the service against a model of its allowed responses', () => {
     const seed = Number(process.env['MODEL_SEED'] ?? SEED);
 
     await fc.assert(
-      fc.asyncProperty(commands, async (list) => {
+      fc.property(commands, async (list) => {
         const real: Real = {
           rig,
           keys: Array.from({ length: 3 }, () => randomUUID()),

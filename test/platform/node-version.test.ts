@@ -10,7 +10,7 @@ function runAs(version: string, script: string) {
 describe('the check of Node’s version', () => {
   before(built);
 
-  for (const version of ['20.19.0', '22.12.0', '24.0.0', '26.1.0']) {
+  for (const version of ['26.0.0', '27.1.0']) {
     it(`accepts ${version}`, async () => {
       const { exitCode, output } = await runAs(version, 'bin/check-node.js');
 
@@ -19,17 +19,17 @@ describe('the check of Node’s version', () => {
   }
 
   for (const [version, script] of [
-    ['18.20.5', 'bin/order-saga.js'],
-    ['20.18.3', 'bin/check-build.js'],
-    ['21.7.3', 'bin/order-saga.js'],
-    ['22.11.0', 'dist/postgres/run-migrations.js'],
-    ['22.11.0', 'dist/api/server.js'],
+    ['20.19.0', 'bin/order-saga.js'],
+    ['22.12.0', 'bin/check-build.js'],
+    ['25.9.0', 'bin/order-saga.js'],
+    ['24.16.0', 'dist/postgres/run-migrations.js'],
+    ['24.16.0', 'dist/api/server.js'],
   ] as const) {
     it(`stops ${script} on ${version} with one line`, async () => {
       const { exitCode, output } = await runAs(version, script);
 
       assert.equal(exitCode, 2);
-      assert.match(output, new RegExp(`^Order Saga needs Node .*20.19.*22.12.* ${version}.*\n$`));
+      assert.equal(output, `Order Saga needs Node 26 or newer, but this is Node ${version}.\n`);
     });
   }
 });

@@ -20,6 +20,7 @@ const kyselyOn = (tx: pg.ClientBase) => {
   const pool = {
     connect: () => Promise.resolve(tx as pg.PoolClient),
     end: () => Promise.resolve(),
+    options: {},
   };
   return new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
 };

@@ -6,8 +6,7 @@ const LONG_WAIT_MS = 1_000_000;
 
 /** A task that ends when `end` is called. */
 function work() {
-  let end = (): void => undefined;
-  const done = new Promise<void>((resolve) => (end = resolve));
+  const { promise: done, resolve: end } = Promise.withResolvers<void>();
   return { act: () => done.then(() => 'done'), end };
 }
 

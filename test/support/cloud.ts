@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, constants, createServer } from 'node:http2';
-import type { ServerHttp2Session } from 'node:http2';
+import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
 /** Temporal Cloud's response to every call of the operator service. */
@@ -22,7 +22,8 @@ export async function startCloudProxy(address: string) {
     sessions.add(session);
     session.on('close', () => sessions.delete(session));
   });
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (opened, headers) => {
+    const stream = opened as ServerHttp2Stream;
     calls.push(headers[':path']?.split('/').at(-1) ?? '');
     if (headers[':path']?.startsWith('/temporal.api.operatorservice.') === true) {
       stream.respond(REJECTION, { endStream: true });

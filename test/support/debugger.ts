@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
-import { WebSocket } from 'undici';
 import { until } from './until.js';
 
 interface Message {
@@ -46,7 +45,7 @@ export async function attachDebugger(port: number, lines: Readonly<Record<string
       : readFileSync(new URL(sourceMapURL, url));
     const map = JSON.parse(text.toString()) as SourceMapPayload;
     for (const [file, line] of Object.entries(lines)) {
-      if (!map.sources.some((source) => source.endsWith(file))) continue;
+      if (!map.sources.some((source) => source?.endsWith(file))) continue;
       const place = placeOf(new SourceMap(map), script.endLine, file, line);
       const { result } = await call('Debugger.setBreakpointByUrl', { url, ...place });
       breakpoints.set(result.breakpointId, file);

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Context, Runner } from 'mocha';
 import { cleanUpAtExit } from './cleanup.js';
 import { stopRigs } from '../faults/rig.js';

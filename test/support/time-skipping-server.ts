@@ -39,7 +39,7 @@ export async function createTimeSkippingEnvironment(): Promise<TestWorkflowEnvir
     [
       'No time-skipping test server to run this test on. Tried:',
       ...failures.map((line) => `  - ${line}`),
-      "Let this machine reach the Temporal SDK's download site, or install Java 11 or newer and Maven.",
+      "Let this machine reach the Temporal SDK's download site, or install Java 25 and Maven.",
     ].join('\n'),
   );
 }

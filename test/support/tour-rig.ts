@@ -96,7 +96,6 @@ export async function startTourRig(
 
 /** A call that ends when the test says so. */
 export function gate() {
-  let open: () => void = () => undefined;
-  const opened = new Promise<void>((resolve) => (open = resolve));
-  return { open, pass: () => opened };
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
+  return { open: () => open(), pass: () => opened };
 }

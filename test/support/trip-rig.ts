@@ -99,8 +99,7 @@ export async function startTripRig() {
 
   /** A stuck trip in which one later call is held until `end` is called. */
   async function stuckAndHolding(heldNth: number, heldWhat: string) {
-    let end: (how: Promise<void>) => void = () => undefined;
-    const held = new Promise<void>((resolve) => (end = resolve));
+    const { promise: held, resolve: end } = Promise.withResolvers<void>();
     const trip = await stuck((nth, what) =>
       nth === heldNth && what === heldWhat ? held : rejectFlight(nth, what),
     );

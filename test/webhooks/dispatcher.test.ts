@@ -212,8 +212,7 @@ describe('the webhook dispatcher', () => {
     await subscribe();
     await order();
     const [taken] = await sender().queue.take();
-    let respond = (): void => undefined;
-    const hanging = new Promise<void>((resolve) => (respond = resolve));
+    const { promise: hanging, resolve: respond } = Promise.withResolvers<void>();
     let starts = 0;
     const client = {
       connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },

@@ -149,8 +149,7 @@ describe('an open run of workflow version 1', () => {
 
   describe('that two processes recover', () => {
     it('is replaced once, if one has looked it up before the other replaces it', async () => {
-      let release = (): void => undefined;
-      const held = new Promise<void>((resolve) => (release = resolve));
+      const { promise: held, resolve: release } = Promise.withResolvers<void>();
       const { input, seen, latest } = await outdated({ ...DONE, onCall: () => held });
       let first: Promise<string> | undefined;
       const slow = otherProcess((method) =>

@@ -48,8 +48,7 @@ export async function startDemoStack({
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, interrupted]);
   let isReady = false;
-  let markReady: () => void = () => undefined;
-  const ready = new Promise<void>((resolve) => (markReady = resolve));
+  const { promise: ready, resolve: markReady } = Promise.withResolvers<void>();
   const launched = launch({
     env,
     programOf,

@@ -61,7 +61,10 @@ const hasPlaceholder = ({ value, quote }: Assignment): boolean =>
 
 const isBlank = (name: string): boolean => !processEnvironment()[name]?.trim();
 
-/** Node reads NODE_EXTRA_CA_CERTS only when it starts, and Node 20 has no function to add to its certificates later. */
+/**
+ * Node reads NODE_EXTRA_CA_CERTS only when it starts. `tls.setDefaultCACertificates` would drop the roots of
+ * `--use-openssl-ca`, because `tls.getCACertificates` does not list them.
+ */
 function trustCertificates(path: string, line: number): void {
   let certificates: Buffer;
   try {

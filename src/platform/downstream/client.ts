@@ -1,7 +1,4 @@
-/**
- * The HTTP client for downstream services. The worker and all tools use it, so a gateway treats them alike.
- * It avoids `fetch`, which on Node 20.20 throws an uncatchable error if a response with many encodings is cut off.
- */
+/** The HTTP client for downstream services. The worker and all tools use it, so a gateway treats them alike. */
 import { addAbortListener } from 'node:events';
 import { EnvHttpProxyAgent, request } from 'undici';
 import type { Dispatcher } from 'undici';
@@ -86,7 +83,7 @@ async function send(
       ...call.headers,
     },
     body: call.body === undefined ? null : JSON.stringify(call.body),
-    // Never name the global dispatcher here. It may come from Node's own undici, and Node 26 then rejects the option.
+    // Never name the global dispatcher here. It may come from Node's own undici, which then rejects the option.
     ...(service.proxy && { dispatcher: agentFor(service.proxy) }),
     signal,
     headersTimeout: 0,

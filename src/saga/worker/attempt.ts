@@ -25,7 +25,6 @@ export async function runAttempt<T>(
   const begunMs = performance.now();
   const elapsedMs = (): number => Math.round(performance.now() - begunMs);
   const isCancelRequested = (): boolean => context.cancellationDetails?.cancelRequested === true;
-  // This avoids AbortSignal.any: on Node 20 its timeout can be garbage-collected and never fire.
   const controller = new AbortController();
   const onCancel = (): void => {
     const isPersistent = direction === 'compensation' || isForwardOnly === true;

@@ -13,7 +13,7 @@ describe('the reader of audit', () => {
     syncBuiltinESMExports();
   });
 
-  // Node 24 prints a warning for a negative delay.
+  // Node prints a warning for a negative delay.
   it('sets no negative timer if its turn comes between two readings of the clock', async () => {
     const server = await startServer((_request, response) => void response.end('{}'));
     const service = { url: server.url, token: undefined };

@@ -57,6 +57,6 @@ async function build(target: string, folder: string): Promise<void> {
 
 async function requireGo(path: string): Promise<void> {
   await execute('go', ['version']).catch((cause: unknown) => {
-    throw new Error(`Go 1.26 or newer must be on PATH: ${path} is built from source.`, { cause });
+    throw new Error(`Go 1.27 or newer must be on PATH: ${path} is built from source.`, { cause });
   });
 }

@@ -12,7 +12,7 @@ const PACKAGES = ['@order-saga/core', '@order-saga/client', 'order-saga'];
 
 const OPTIONS: ts.CompilerOptions = {
   module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ES2023,
+  target: ts.ScriptTarget.ES2025,
   types: ['node'],
   strict: true,
   noEmit: true,

@@ -31,12 +31,12 @@ interface Document {
 }
 
 /** The changes between two OpenAPI documents that break a client of the released one. */
-export function openApiBreaks(released: object, current: object): string[] {
+export async function openApiBreaks(released: object, current: object): Promise<string[]> {
   const [old, now] = [resolved(released), resolved(current)];
   return [
-    ...eachKept(operationsOf(old), operationsOf(now), '', operationBreaks),
+    ...(await Array.fromAsync(eachKept(operationsOf(old), operationsOf(now), '', operationBreaks))),
     // Generated clients name their classes after these.
-    ...eachKept(old.components.schemas, now.components.schemas, 'schema'),
+    ...(await Array.fromAsync(eachKept(old.components.schemas, now.components.schemas, 'schema'))),
   ];
 }
 
@@ -56,7 +56,7 @@ function operationsOf({ paths }: Document): Named<Operation> {
   );
 }
 
-function* operationBreaks(old: Operation, now: Operation, at: string): Iterable<string> {
+async function* operationBreaks(old: Operation, now: Operation, at: string): AsyncIterable<string> {
   if (old.operationId !== now.operationId) yield `${at}: operationId changed`;
   if (!('anonymous' in accessOf(now)))
     yield* eachKept(accessOf(old), accessOf(now), `${at} access`);
@@ -78,12 +78,12 @@ const accessOf = ({ security = [] }: Operation): Named<object> =>
 const parametersOf = ({ parameters = [] }: Operation): Named<Field> =>
   Object.fromEntries(parameters.map((field) => [`${field.in} ${field.name}`, field]));
 
-function* messageBreaks(
+async function* messageBreaks(
   old: Message,
   now: Message,
   direction: Direction,
   at: string,
-): Iterable<string> {
+): AsyncIterable<string> {
   yield* presenceBreaks(old.required, now.required, direction, at);
   yield* fieldBreaks(old.headers ?? {}, now.headers ?? {}, direction, `${at} header`);
   yield* eachKept(old.content, now.content, at, (was, is) =>
@@ -93,12 +93,12 @@ function* messageBreaks(
   yield* eachKept(problemsOf(old), problemsOf(now), `${at} problem`);
 }
 
-function* fieldBreaks(
+async function* fieldBreaks(
   old: Named<Field>,
   now: Named<Field>,
   direction: Direction,
   at: string,
-): Iterable<string> {
+): AsyncIterable<string> {
   yield* eachKept(old, now, at, (was, is, field) =>
     schemaBreaks(was.schema ?? {}, is.schema ?? {}, direction, field),
   );
@@ -108,12 +108,12 @@ function* fieldBreaks(
 }
 
 /** Reports each released entry that is gone, and compares the others. */
-function* eachKept<T>(
+async function* eachKept<T>(
   old: Named<T> | undefined,
   now: Named<T> | undefined,
   at: string,
-  compare: (was: T, is: T, at: string) => Iterable<string> = () => [],
-): Iterable<string> {
+  compare: (was: T, is: T, at: string) => AsyncIterable<string> | string[] = () => [],
+): AsyncIterable<string> {
   for (const [name, was] of Object.entries(old ?? {})) {
     const is = now?.[name];
     const where = `${at} ${name}`.trim();

@@ -15,7 +15,8 @@ describe('apart from the intended breaks, this build keeps the last release’s'
     facts = await currentFacts(stack);
   });
 
-  it('HTTP API', () => assertOnlyIntended('http', openApiBreaks(releasedOpenApi(), openApi)));
+  it('HTTP API', async () =>
+    assertOnlyIntended('http', await openApiBreaks(releasedOpenApi(), openApi)));
 
   for (const kind of KINDS) {
     it(kind, () => {

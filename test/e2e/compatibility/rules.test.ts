@@ -15,7 +15,7 @@ const FIELD = `${BODY} properties`;
 const ORDER = 'components schemas Order';
 
 /** Sets one value in the released document, or deletes it. The path is separated by spaces. */
-function breaksOf(path: string, value: unknown): string[] {
+function breaksOf(path: string, value: unknown): Promise<string[]> {
   const changed = structuredClone(RELEASED);
   const names = path.split(' ');
   const last = names.pop()!;
@@ -43,7 +43,7 @@ describe('the compatibility check of the HTTP API', () => {
       { type: ['string', 'null'], pattern: '^[A-Za-z]{3}$', default: 'JPY' },
     ],
   ] as const) {
-    it(`passes ${what}`, () => assert.deepEqual(breaksOf(path, value), []));
+    it(`passes ${what}`, async () => assert.deepEqual(await breaksOf(path, value), []));
   }
 
   for (const [path, value, expected] of [
@@ -74,8 +74,8 @@ describe('the compatibility check of the HTTP API', () => {
     [`${ORDER} properties amount type`, ['integer', 'null'], '200.amount: may now be null'],
     [`${ORDER} properties status enum`, ['confirmed'], 'value "cancelled" was removed'],
   ] as const) {
-    it(`reports "${expected}"`, () => {
-      const breaks = breaksOf(path, value);
+    it(`reports "${expected}"`, async () => {
+      const breaks = await breaksOf(path, value);
 
       assert.ok(
         breaks.some((line) => line.endsWith(expected)),

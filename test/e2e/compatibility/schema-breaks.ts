@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** A JSON Schema without references. */
 export interface Schema {
@@ -38,23 +38,25 @@ const ajv = new Ajv2020({ strict: false, validateFormats: false });
  * A request schema must accept all that it accepted. A response schema must keep its fields, types, formats and enum
  * values, and may gain fields and enum values.
  */
-export function schemaBreaks(
+export async function* schemaBreaks(
   released: Schema,
   current: Schema,
   direction: Direction,
   at: string,
-): string[] {
+): AsyncIterable<string> {
   const [before, after] = [variantsOf(released), variantsOf(current)];
-  const breaks = before.flatMap((old) => {
-    const results = after
-      .filter((now) => coversType(now, old))
-      .map((now) => [...variantBreaks(old, now, direction, at)]);
+  for (const old of before) {
+    const results = await Promise.all(
+      after
+        .filter((now) => coversType(now, old))
+        .map((now) => Array.fromAsync(variantBreaks(old, now, direction, at))),
+    );
     const [closest] = results.sort((a, b) => a.length - b.length);
-    return closest ?? [`${at}: type ${String(old.type)} was removed`];
-  });
-  if (direction === 'request') return breaks;
+    yield* closest ?? [`${at}: type ${String(old.type)} was removed`];
+  }
+  if (direction === 'request') return;
   const added = after.filter((now) => !before.some((old) => coversType(old, now)));
-  return [...breaks, ...added.map(({ type }) => `${at}: may now be ${String(type ?? 'anything')}`)];
+  yield* added.map(({ type }) => `${at}: may now be ${String(type ?? 'anything')}`);
 }
 
 /** Splits a union into schemas of one type each. */
@@ -68,12 +70,12 @@ function variantsOf({ anyOf, ...schema }: Schema): readonly Schema[] {
 const coversType = ({ type }: Schema, other: Schema): boolean =>
   type === undefined || type === other.type || (type === 'number' && other.type === 'integer');
 
-function* variantBreaks(
+async function* variantBreaks(
   old: Schema,
   now: Schema,
   direction: Direction,
   at: string,
-): Iterable<string> {
+): AsyncIterable<string> {
   for (const [name, field] of Object.entries(old.properties ?? {})) {
     const kept = now.properties?.[name];
     if (kept === undefined) yield `${at}.${name}: was removed`;
@@ -98,7 +100,7 @@ function* variantBreaks(
   }
   if (direction === 'request' && values === undefined) {
     for (const keyword of Object.keys(now)) {
-      if (isNarrowed(keyword, old, now)) yield `${at}: ${keyword} was narrowed`;
+      if (await isNarrowed(keyword, old, now)) yield `${at}: ${keyword} was narrowed`;
     }
   }
 }
@@ -115,7 +117,7 @@ export function presenceBreaks(
 }
 
 /** A new or changed constraint counts as narrowed unless a rule here shows otherwise. */
-function isNarrowed(keyword: string, old: Schema, now: Schema): boolean {
+async function isNarrowed(keyword: string, old: Schema, now: Schema): Promise<boolean> {
   const [was, is] = [old[keyword], now[keyword]];
   if (NOT_COMPARED.test(keyword) || isDeepStrictEqual(was, is)) return false;
   if (LOWER_LIMITS.includes(keyword)) return Number(is) > Number(was ?? -Infinity);
@@ -130,7 +132,7 @@ function isNarrowed(keyword: string, old: Schema, now: Schema): boolean {
       fc.stringMatching(pattern),
       fc.stringMatching(pattern, { size: 'large' }),
     );
-    const samples = fc.sample(accepted, { seed: 1, numRuns: 2_000 });
+    const samples = await fc.sample(accepted, { seed: 1, numRuns: 2_000 });
     return samples.some((text) => ajv.validate(old, text) && !ajv.validate(now, text));
   }
   return true;

@@ -66,7 +66,7 @@ async function installed(): Promise<string> {
 
 async function run(command: string, args: readonly string[]): Promise<void> {
   await execute(command, args).catch((cause: unknown) => {
-    throw new Error(`${command} failed. Python 3.11 with pip is needed.`, { cause });
+    throw new Error(`${command} failed. Python 3.15 with pip is needed.`, { cause });
   });
 }
 

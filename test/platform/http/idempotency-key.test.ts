@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.js';
 import { Problem } from '../../../src/platform/http/problem.js';
 
@@ -35,13 +35,13 @@ describe('Idempotency-Key', () => {
     assert.equal(slugOf(), 'idempotency-key-missing');
   });
 
-  it('may be any visible ASCII but a double quote, up to 255 characters, quoted or not', () => {
+  it('may be any visible ASCII but a double quote, up to 255 characters, quoted or not', async () => {
     const visible = fc
       .array(fc.integer({ min: 0x21, max: 0x7e }), { minLength: 1, maxLength: 255 })
       .map((codes) => String.fromCharCode(...codes.filter((code) => code !== 0x22)))
       .filter((key) => key !== '');
 
-    fc.assert(
+    await fc.assert(
       fc.property(visible, (key) => {
         assert.equal(read('Idempotency-Key', key), key);
         assert.equal(read('Idempotency-Key', `"${key}"`), key);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseJson } from '../../../src/platform/http/parse-json.js';
 import { Problem } from '../../../src/platform/http/problem.js';
 
@@ -13,7 +13,7 @@ function assertRejected(bytes: Uint8Array | string, slug: string): void {
 }
 
 describe('JSON bodies', () => {
-  it('are read like JSON.parse if nothing is ambiguous', () => {
+  it('are read like JSON.parse if nothing is ambiguous', async () => {
     const member = fc
       .string({ unit: 'grapheme' })
       .filter((name) => !/^(__proto__|constructor|prototype)$/.test(name) && !name.includes('\0'));
@@ -30,7 +30,7 @@ describe('JSON bodies', () => {
       ),
     }));
 
-    fc.assert(
+    await fc.assert(
       fc.property(value, fc.constantFrom(0, 1, '\t'), (wanted, space) => {
         const sent = JSON.stringify(wanted, null, space);
         assert.deepEqual(parse(sent), JSON.parse(sent));

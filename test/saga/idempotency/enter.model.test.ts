@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { StartResult } from '../../../src/saga/client/start/idempotent-start.js';
 import { createStartAttempt } from '../../../src/saga/client/start/idempotent-start.js';
 import type { Memo } from '../../../src/saga/client/temporal/runs.js';
@@ -80,11 +80,10 @@ describe('the idempotent start under all interleavings and crashes', () => {
 });
 
 async function assertFails(starter: Starter): Promise<void> {
-  const { failed } = await fc.check(holds(starter, { isAlone: true }), {
-    numRuns: RUNS,
-    endOnFailure: true,
-  });
-  assert.ok(failed);
+  await assert.rejects(
+    fc.assert(holds(starter, { isAlone: true }), { numRuns: RUNS, endOnFailure: true }),
+    /Property failed after/,
+  );
 }
 
 /** @param isAlone whether only requests touch the records, without a restore or a reconciler. */
@@ -96,7 +95,7 @@ function holds(starter: Starter, { isAlone }: { readonly isAlone: boolean }) {
     isRowLost: isAlone ? fc.constant(false) : fc.boolean(),
     isReconciled: isAlone ? fc.constant(false) : fc.boolean(),
   });
-  return fc.asyncProperty(
+  return fc.property(
     fc.array(event, { minLength: 1, maxLength: 6 }),
     fc.scheduler(),
     async (events, scheduler) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseJson } from '../../../src/platform/http/parse-json.js';
 import vectors from '../../support/corpus/fingerprints.json' with { type: 'json' };
 import { fingerprint } from '../../../src/saga/client/start/fingerprint.js';
@@ -55,15 +55,21 @@ describe('fingerprint', () => {
     );
   });
 
-  it('is equal for equal values, whatever the order of fields', () => {
-    fc.assert(
+  it('hashes half of a surrogate pair as its escape, because the library has stored such requests', () => {
+    const text = '{"body":"\\ud83d","method":"POST","query":{},"route":"/orders"}';
+
+    assert.equal(of('\ud83d'), createHash('sha256').update(text).digest('hex'));
+  });
+
+  it('is equal for equal values, whatever the order of fields', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         assert.equal(of(reversed(value)), of(value));
       }),
     );
   });
 
-  it('is equal for every spelling of a value that the parser accepts', () => {
+  it('is equal for every spelling of a value that the parser accepts', async () => {
     const field = fc
       .string({ unit: 'binary', maxLength: 4 })
       .filter(
@@ -83,9 +89,9 @@ describe('fingerprint', () => {
         fc.dictionary(field, tie('value'), { maxKeys: 4 }),
       ),
     }));
-    const choices = fc.infiniteStream(fc.nat({ max: 29 }));
+    const choices = fc.iterator(fc.nat({ max: 29 }));
 
-    fc.assert(
+    await fc.assert(
       fc.property(value, choices, (wanted, stream) => {
         const sent = spelling(wanted, () => Number(stream.next().value));
         assert.equal(of(parseJson(Buffer.from(sent))), of(wanted), sent);
@@ -107,8 +113,8 @@ describe('fingerprint', () => {
     });
   }
 
-  it('is different for different values', () => {
-    fc.assert(
+  it('is different for different values', async () => {
+    await fc.assert(
       fc.property(json, json, (one, other) => {
         let equal = true;
         try {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.js';
 
 describe('keys', () => {
@@ -10,7 +10,7 @@ describe('keys', () => {
     assert.equal(workflowIdFor('order-', owned), 'order-baa830d4cf5a1964f473263ece4c1527');
   });
 
-  it('have different workflow IDs per tenant and scope, wherever the colons are', () => {
+  it('have different workflow IDs per tenant and scope, wherever the colons are', async () => {
     const part = fc.string({
       minLength: 1,
       maxLength: 6,
@@ -18,7 +18,7 @@ describe('keys', () => {
     });
     const owned = fc.record({ tenant: part, scope: part, key: part });
 
-    fc.assert(
+    await fc.assert(
       fc.property(owned, owned, (one, other) => {
         fc.pre(JSON.stringify(Object.values(one)) !== JSON.stringify(Object.values(other)));
         assert.notEqual(workflowIdFor('order-', one), workflowIdFor('order-', other));

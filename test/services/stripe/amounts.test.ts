@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CURRENCIES } from '../../../src/domain/currencies.js';
 import { Rejected } from '../../../src/services/payment/adapter/provider.js';
 import { fromStripeAmount, toStripeAmount } from '../../../src/services/payment/stripe/amounts.js';
@@ -20,10 +20,10 @@ describe("Stripe's amounts", () => {
     assert.throws(() => toStripeAmount(1500, 'UGX'), { code: 'currency_not_supported' });
   });
 
-  it('gets back every amount that it sends', () => {
+  it('gets back every amount that it sends', async () => {
     const amounts = fc.integer({ min: 1, max: 999_999_999_999 });
     const currencies = fc.oneof(fc.constantFrom(...CURRENCIES), fc.constantFrom('ISK', 'MGA'));
-    fc.assert(
+    await fc.assert(
       fc.property(amounts, currencies, (amount, currency) => {
         try {
           return fromStripeAmount(toStripeAmount(amount, currency), currency) === amount;

@@ -283,8 +283,7 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     deliverLate: () => Promise.allSettled(late.splice(0).map((run) => run())),
     /** Stops the next request of an operation before it takes effect, with its key in use, until `release`. */
     hold(operation: Operation): { readonly arrived: Promise<void>; readonly release: () => void } {
-      let release = (): void => undefined;
-      const released = new Promise<void>((resolve) => (release = resolve));
+      const { promise: released, resolve: release } = Promise.withResolvers<void>();
       const arrived = new Promise<void>((resolve) => {
         gates.push({ operation, pass: () => (resolve(), released) });
       });

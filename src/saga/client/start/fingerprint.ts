@@ -19,7 +19,7 @@ export interface FingerprintedRequest {
  * Returns the hex SHA-256 of a request's canonical form (RFC 8785). Field order and whitespace do not affect it.
  * Array order does.
  *
- * @param request holds JSON values only, without lone surrogates or unsafe numbers.
+ * @param request holds JSON values only, without unsafe numbers.
  */
 export function fingerprint(request: FingerprintedRequest): string {
   const { method, route, query, body } = request;
