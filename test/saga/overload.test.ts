@@ -6,7 +6,7 @@ const LONG_WAIT_MS = 1_000_000;
 
 /** A task that ends when `end` is called. */
 function work() {
-  const { promise: done, resolve: end } = Promise.withResolvers<void>();
+  const { promise: done, resolve: end }: PromiseWithResolvers<void> = Promise.withResolvers();
   return { act: () => done.then(() => 'done'), end };
 }
 

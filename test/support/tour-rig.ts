@@ -96,6 +96,6 @@ export async function startTourRig(
 
 /** A call that ends when the test says so. */
 export function gate() {
-  const { promise: opened, resolve: open } = Promise.withResolvers<void>();
+  const { promise: opened, resolve: open }: PromiseWithResolvers<void> = Promise.withResolvers();
   return { open: () => open(), pass: () => opened };
 }

@@ -99,7 +99,7 @@ export async function startTripRig() {
 
   /** A stuck trip in which one later call is held until `end` is called. */
   async function stuckAndHolding(heldNth: number, heldWhat: string) {
-    const { promise: held, resolve: end } = Promise.withResolvers<void>();
+    const { promise: held, resolve: end }: PromiseWithResolvers<void> = Promise.withResolvers();
     const trip = await stuck((nth, what) =>
       nth === heldNth && what === heldWhat ? held : rejectFlight(nth, what),
     );

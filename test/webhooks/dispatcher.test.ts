@@ -212,7 +212,8 @@ describe('the webhook dispatcher', () => {
     await subscribe();
     await order();
     const [taken] = await sender().queue.take();
-    const { promise: hanging, resolve: respond } = Promise.withResolvers<void>();
+    const { promise: hanging, resolve: respond }: PromiseWithResolvers<void> =
+      Promise.withResolvers();
     let starts = 0;
     const client = {
       connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },

@@ -149,7 +149,8 @@ describe('an open run of workflow version 1', () => {
 
   describe('that two processes recover', () => {
     it('is replaced once, if one has looked it up before the other replaces it', async () => {
-      const { promise: held, resolve: release } = Promise.withResolvers<void>();
+      const { promise: held, resolve: release }: PromiseWithResolvers<void> =
+        Promise.withResolvers();
       const { input, seen, latest } = await outdated({ ...DONE, onCall: () => held });
       let first: Promise<string> | undefined;
       const slow = otherProcess((method) =>

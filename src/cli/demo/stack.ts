@@ -48,7 +48,8 @@ export async function startDemoStack({
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, interrupted]);
   let isReady = false;
-  const { promise: ready, resolve: markReady } = Promise.withResolvers<void>();
+  const { promise: ready, resolve: markReady }: PromiseWithResolvers<void> =
+    Promise.withResolvers();
   const launched = launch({
     env,
     programOf,

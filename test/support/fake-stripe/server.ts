@@ -283,7 +283,8 @@ export async function startFakeStripe(options: FakeStripeOptions = {}) {
     deliverLate: () => Promise.allSettled(late.splice(0).map((run) => run())),
     /** Stops the next request of an operation before it takes effect, with its key in use, until `release`. */
     hold(operation: Operation): { readonly arrived: Promise<void>; readonly release: () => void } {
-      const { promise: released, resolve: release } = Promise.withResolvers<void>();
+      const { promise: released, resolve: release }: PromiseWithResolvers<void> =
+        Promise.withResolvers();
       const arrived = new Promise<void>((resolve) => {
         gates.push({ operation, pass: () => (resolve(), released) });
       });

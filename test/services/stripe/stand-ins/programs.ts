@@ -21,7 +21,7 @@ export async function startStripeMock(): Promise<StandIn> {
   const program = join(CACHE, 'bin/stripe-mock');
   if (!existsSync(program)) {
     const env = { ...process.env, GOBIN: join(CACHE, 'bin') };
-    await execute('go', ['install', 'github.com/stripe/stripe-mock@v0.203.0'], { env });
+    await execute('go', ['install', 'github.com/stripe/stripe-mock@v0.208.0'], { env });
   }
   const port = await freePort();
   return start(port, program, ['-http-addr', `127.0.0.1:${port}`, '-https-addr', '127.0.0.1:0']);
