@@ -60,7 +60,7 @@ const SUITES = {
       'e2e/go-live',
       'e2e/rotated-password',
       'e2e/upgrade/data-folder',
-      'e2e/upgrade/partial-capture',
+      'e2e/upgrade/stripe-states',
     ],
     // These have a stack of their own too, and mostly wait.
     ['e2e/waiting-orders'],

@@ -5,7 +5,13 @@
 import { bindSaga, bindWorkflow, pending, purgeOnce, reconcileOnce } from '@order-saga/core';
 import type { Limits, StepAttempt } from '@order-saga/core';
 import { idempotentStart } from '@order-saga/core/fastify';
-import { applyOnce, compensateOnce } from '@order-saga/core/participant';
+import { operatorHandler } from '@order-saga/core/http';
+import {
+  applyOnce,
+  compensateOnce,
+  nothingHappened,
+  remoteStep,
+} from '@order-saga/core/participant';
 import { migrate, sagaStore } from '@order-saga/core/postgres';
 import { createTestKit, failurePoints } from '@order-saga/core/testing';
 import { sagaPlugin } from '@order-saga/core/worker';
@@ -49,6 +55,7 @@ const activities = {
 const tripSaga = defineSaga<Trip, typeof activities>()({
   workflow: 'bookTrip',
   repair: 'repairTrip',
+  independentCompensations: true,
   steps: {
     hotel: {
       key: 'h',
@@ -68,6 +75,7 @@ const tripSaga = defineSaga<Trip, typeof activities>()({
 export async function bookTrip(start: SagaStart<Trip>): Promise<SagaOutcome> {
   const saga = openSaga(tripSaga, start);
   use((await saga.step('hotel', start.input)).room satisfies number);
+  use((await saga.step('breakfast', start.input))?.room satisfies number | undefined);
   return saga.finish();
 }
 
@@ -100,6 +108,8 @@ const trips = bindSaga(tripSaga, {
   workflowIdPrefix: 'trip-',
   stepExecution: 'local',
   limits,
+  prioritize: false,
+  sweep: { isPending: ({ input, step }) => Promise.resolve(input.city === step) },
 });
 const reports = bindWorkflow<Trip, string>('buildReport', {
   client,
@@ -151,6 +161,24 @@ for (const stuck of await trips.needingAttention()) {
   use((await trips.signalOperator(stuck, 'retry', command)) satisfies boolean);
   use(await trips.signalOperator({ tenant: stuck.tenant, id: stuck.id }, 'resolve', command));
 }
+
+use(await trips.list({ tenant: 'me' }));
+use(
+  operatorHandler({
+    sagas: [trips],
+    basePath: '/ops',
+    authorize: (request, { action, tenant }) => [request.method, action, tenant].join(),
+  }) satisfies (request: Request) => Promise<Response>,
+);
+use(
+  remoteStep(pool, {
+    run: (input: { to: string }, { key, signal }) =>
+      signal.aborted ? Promise.reject(nothingHappened('busy', 1)) : Promise.resolve({ key, input }),
+    compensate: (booked, { tenant }) => Promise.resolve(use(booked.key, tenant)),
+    find: () => Promise.resolve(null),
+    settleSeconds: 0,
+  }),
+);
 
 const kit = await createTestKit({
   saga: tripSaga,

@@ -51,7 +51,9 @@ for (const release of RELEASES) {
       const root = await releasedBuild(release);
       shop = await startShop(release);
       stack = await startStack({ ...settingsOf(release), ...shop.env, SPLIT_ROLES: 'off' }, root);
-      const args = ['dist/clients/main.js', 'add', 'acme'];
+      const clients =
+        release.format >= 9 ? ['bin/order-saga.js', 'clients'] : ['dist/clients/main.js'];
+      const args = [...clients, 'add', 'acme'];
       const options = { cwd: root, env: stack.env };
       const added = await execute(process.execPath, args, options);
       clientRequest = { key: 'stored-client', token: added.stdout.trim() };

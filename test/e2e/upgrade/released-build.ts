@@ -13,7 +13,7 @@ export interface Release {
   readonly commit: string;
 }
 
-export const LAST_RELEASE: Release = { format: 8, commit: 'f6cae469' };
+export const LAST_RELEASE: Release = { format: 9, commit: 'a7e0a208' };
 
 /** One release for each data format, oldest first. */
 const FORMATS: readonly Release[] = [
@@ -24,6 +24,7 @@ const FORMATS: readonly Release[] = [
   { format: 5, commit: 'a194c112' },
   { format: 6, commit: '6c75c5b1' },
   { format: 7, commit: '65855552' },
+  { format: 8, commit: 'f6cae469' },
   LAST_RELEASE,
 ];
 

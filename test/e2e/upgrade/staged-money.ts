@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { ORDER, SOLD_OUT } from '../../faults/orders.js';
+import type { ServiceFault } from '../../support/downstream.js';
 import { ended } from '../../support/money.js';
 import { place } from '../../support/placed.js';
 import { until } from '../../support/until.js';
 import type { Release } from './released-build.js';
+import { REJECTED_REFUND } from './scenarios.js';
+import { compensationOf } from './staged-orders.js';
 import { requestRefund } from './staged-refunds.js';
+import { untilStuck } from './stuck-calls.js';
 import { addFaults, hasReached } from './system.js';
 import type { System } from './system.js';
 
@@ -23,6 +27,8 @@ export interface MoneyScenario {
   /** The newest such format. From format 4, a resolve has terms, and counts in another way. */
   readonly lastFormat?: number;
   readonly body: object;
+  /** Makes the order's compensation stuck. Without it, the order ends before the first phase. */
+  readonly fault?: ServiceFault;
   readonly beforeUpgrade: Phase;
   readonly afterUpgrade: Phase;
   /** The units that the order holds at the end. */
@@ -72,6 +78,22 @@ async function resolveStuckRefund(system: System, orderId: string, more = {}): P
 }
 
 const PAID_OUTSIDE = { paidOutside: true };
+
+const heldRefund: Phase = {
+  act: (system, orderId) => resolveStuckRefund(system, orderId),
+  shows: { amountRefunded: 0, amountPending: 300 },
+};
+
+async function liftHold(system: System, orderId: string): Promise<void> {
+  // The repeat of the request names its refund.
+  const { json } = await requestRefund(system, orderId, { amount: 300 }, 'respond-async');
+  const path = `/orders/${orderId}/refunds/${String(json['refundId'])}/retry`;
+  const retry = (more = {}) =>
+    system.send(path, { token: 'ops-token', body: { why: 'nobody has paid', ...more } });
+
+  assert.equal((await retry()).status, 409);
+  assert.equal((await retry({ liftHold: true })).status, 202);
+}
 
 const SCENARIOS: readonly MoneyScenario[] = [
   {
@@ -207,6 +229,40 @@ const SCENARIOS: readonly MoneyScenario[] = [
     units: 0,
   },
   {
+    name: 'a held refund that the dashboard then pays',
+    format: 9,
+    body: ORDER,
+    beforeUpgrade: heldRefund,
+    afterUpgrade: {
+      act: atProvider('refunds', { amount: 300 }),
+      shows: { amountRefunded: 300, amountPending: 0 },
+    },
+    units: 1,
+  },
+  {
+    name: 'a held refund whose hold is then lifted',
+    format: 9,
+    body: ORDER,
+    beforeUpgrade: heldRefund,
+    afterUpgrade: { act: liftHold, shows: { amountRefunded: 300, amountPending: 0 } },
+    units: 1,
+  },
+  {
+    name: 'a held compensation that the dashboard then pays',
+    format: 9,
+    body: SOLD_OUT,
+    fault: REJECTED_REFUND,
+    beforeUpgrade: {
+      act: (system, orderId) => resolve(system, `/orders/${orderId}/undo`, 'payment'),
+      shows: { status: 'needs_attention', amountRefunded: 0 },
+    },
+    afterUpgrade: {
+      act: atProvider('refunds', {}),
+      shows: { status: 'cancelled', amountRefunded: ORDER.amount },
+    },
+    units: 0,
+  },
+  {
     name: 'a return of one unit whose response was lost',
     body: { ...ORDER, items: unitsOf(3) },
     beforeUpgrade: {
@@ -236,12 +292,20 @@ export const moneyScenariosOf = (release: Release): readonly MoneyScenario[] =>
 export async function stageMoney(system: System, release: Release): Promise<StagedMoney> {
   const staged = new Map<MoneyScenario, string>();
   for (const scenario of moneyScenariosOf(release)) {
-    const { orderId } = await place(system, scenario.body);
-    await ended(system, orderId);
+    const orderId = await placeFor(system, scenario);
     await play(system, orderId, scenario.beforeUpgrade);
     staged.set(scenario, orderId);
   }
   return staged;
+}
+
+async function placeFor(system: System, { body, fault }: MoneyScenario): Promise<string> {
+  // The id is not known yet, so the fault applies to any order at first.
+  const removeFault = fault && (await addFaults(system.payment, [fault]));
+  const { orderId } = await place(system, body);
+  await (fault ? untilStuck(system, compensationOf(orderId)) : ended(system, orderId));
+  await removeFault?.();
+  return orderId;
 }
 
 /** Checks that the upgrade has changed no amount, and that the order follows what happens next. */

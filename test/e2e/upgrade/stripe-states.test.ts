@@ -12,15 +12,20 @@ import { startStack, stopStack } from '../../support/stack.js';
 import type { RunningStack } from '../../support/stack.js';
 import { until } from '../../support/until.js';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
+import { requestRefund } from './staged-refunds.js';
 
-// The demo ledger cannot capture a part, so this state needs a stack with Stripe.
+const BODY = { ...ORDER, amount: 3_000, currency: 'USD', paymentMethod: 'pm_card_visa' };
+
+// The demo ledger cannot capture a part or have a refund returned, so these states need a stack with Stripe.
 for (const release of RELEASES.filter(({ format }) => format >= 5)) {
-  describe(`a partial capture that ${release.commit} has stored`, () => {
+  describe(`of the payments at Stripe that ${release.commit} has stored,`, () => {
     let stripe: FakeStripe;
     let stack: RunningStack;
     let id: string;
+    let returned: { orderId: string; providerRefundId: string };
 
-    const read = async () => (await stack.get(`/orders/${id}`)).json as OrderDocument;
+    const read = async (orderId = id) =>
+      (await stack.get(`/orders/${orderId}`)).json as OrderDocument;
     const lagSeconds = async () =>
       (await createOrderReader(stack.ordersPool, LIMITS).mirrorHealth()).lagSeconds;
 
@@ -38,9 +43,9 @@ for (const release of RELEASES.filter(({ format }) => format >= 5)) {
         SPLIT_ROLES: 'off',
       };
       stack = await startStack(settings, await releasedBuild(release));
+      if (release.format >= 9) returned = await stageReturnedRefund();
       await stack.inventory.faults([{ operation: 'reserve', fault: 'drop-after' }]);
-      const body = { ...ORDER, amount: 3_000, currency: 'USD', paymentMethod: 'pm_card_visa' };
-      id = (await place(stack, body)).orderId;
+      id = (await place(stack, BODY)).orderId;
       await until(async () => (await stack.inventory.kinds(id)).includes('reserve'));
       stripe.account.capture(stripe.intentOf(id).id).amount_received = 2_000;
       await stack.send(`/orders/${id}/cancel`);
@@ -60,13 +65,13 @@ for (const release of RELEASES.filter(({ format }) => format >= 5)) {
       await stripe.close();
     });
 
-    it('no longer holds up the feed after its next read', async () => {
+    it('a partial capture no longer holds up the feed after its next read', async () => {
       await stack.ordersPool.query('update payment_reads set due_at = now()');
 
       await until(async () => (await lagSeconds()) < 900);
     });
 
-    it('keeps its amount, and ends with a resolve', async () => {
+    it('a partial capture keeps its amount, and ends with a resolve', async () => {
       const { amountCaptured, attention } = await read();
       assert.deepEqual([amountCaptured, attention], [2_000, ['compensation-stuck']]);
 
@@ -79,5 +84,37 @@ for (const release of RELEASES.filter(({ format }) => format >= 5)) {
       assert.equal(stripe.moneyOf(id).refunded, 0);
       assert.deepEqual(await unreplayable(stack.temporal), []);
     });
+
+    if (release.format >= 9) {
+      it('a returned refund needs an operator until Stripe fails it', async () => {
+        const { orderId, providerRefundId } = returned;
+        const { attention, returnedRefunds } = await read(orderId);
+        assert.deepEqual(
+          [attention, returnedRefunds],
+          [['refund-returned'], [{ providerRefundId, amount: 1_000, reason: 'requires_action' }]],
+        );
+
+        stripe.account.settleRefund(providerRefundId, 'failed');
+
+        await untilRead(orderId, ({ amountRefunded }) => amountRefunded === 0);
+        assert.ok(!(await read(orderId)).attention.includes('refund-returned'));
+      });
+    }
+
+    async function stageReturnedRefund(): Promise<typeof returned> {
+      const { orderId } = await place(stack, BODY);
+      await ended(stack, orderId);
+      await requestRefund(stack, orderId, { amount: 1_000 }, 'wait=60');
+      const refund = stripe.account.refunds()[0]!;
+      Object.assign(refund, { status: 'requires_action' });
+      await untilRead(orderId, ({ attention }) => attention.includes('refund-returned'));
+      return { orderId, providerRefundId: refund.id };
+    }
+
+    /** Stripe sends no webhook here, so a read of the payment shows the change to the payment service. */
+    async function untilRead(orderId: string, shows: (order: OrderDocument) => boolean) {
+      await stack.payment.json(`/charges/${encodeURIComponent(`${orderId}:pay`)}`);
+      await until(async () => shows(await read(orderId)));
+    }
   });
 }
