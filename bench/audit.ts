@@ -3,11 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { devNull } from 'node:os';
-import { buildInventoryApp } from '../src/services/inventory/app.js';
-import { buildPaymentApp } from '../src/services/payment/app.js';
-import { startService } from '../test/services/service-harness.js';
-import { insertOrders } from '../test/support/bulk-orders.js';
-import { createDatabase, stopPostgres } from '../test/support/postgres.js';
+import { buildInventoryApp } from '../src/services/inventory/app.ts';
+import { buildPaymentApp } from '../src/services/payment/app.ts';
+import { startService } from '../test/services/service-harness.ts';
+import { insertOrders } from '../test/support/bulk-orders.ts';
+import { createDatabase, stopPostgres } from '../test/support/postgres.ts';
 
 const counts = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [10_000, 100_000];
 if (!counts.every((count) => Number.isInteger(count) && count > 0)) {

@@ -1,7 +1,7 @@
 import { Agent } from 'node:http';
-import type { Ledgers } from './ledgers.js';
-import { aFailingOrder, anOrder, post } from './load.js';
-import type { Target } from './load.js';
+import type { Ledgers } from './ledgers.ts';
+import { aFailingOrder, anOrder, post } from './load.ts';
+import type { Target } from './load.ts';
 
 /** Checks the guarantees that every compared system must give. @throws Error that names the broken one. */
 export async function checkContract(

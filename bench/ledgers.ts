@@ -1,6 +1,6 @@
 import pg from 'pg';
-import type { OrderResponse } from './load.js';
-import type { System } from './systems/system.js';
+import type { OrderResponse } from './load.ts';
+import type { System } from './systems/system.ts';
 
 /** Checks both services' ledgers against the responses that the clients received. */
 export class Ledgers {

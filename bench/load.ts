@@ -1,7 +1,7 @@
 import { Agent, request } from 'node:http';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fetchOk } from './services.js';
+import { fetchOk } from './services.ts';
 
 /** One request of a scenario, and its expected status. */
 export interface OrderRequest {

@@ -1,10 +1,10 @@
-import { checkContract } from './contract.js';
-import { Ledgers } from './ledgers.js';
-import { drive, WARM_UP } from './load.js';
-import { measurePhase, settle } from './phase.js';
-import type { Measure, Phase } from './phase.js';
-import type { Contender } from './systems/catalog.js';
-import { withSystem } from './systems/system.js';
+import { checkContract } from './contract.ts';
+import { Ledgers } from './ledgers.ts';
+import { drive, WARM_UP } from './load.ts';
+import { measurePhase, settle } from './phase.ts';
+import type { Measure, Phase } from './phase.ts';
+import type { Contender } from './systems/catalog.ts';
+import { withSystem } from './systems/system.ts';
 
 /** Added to a phase's own length. The slowest system needs about 30 s to ramp up and drain. */
 const PHASE_TIMEOUT_MS = 90_000;

@@ -4,17 +4,17 @@
  * between two turns.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { atLeast } from '../test/support/number-option.js';
-import { drive, percentile, WARM_UP } from './load.js';
-import { nodeWarning } from './machine.js';
-import { wholeNumbers } from './options.js';
-import { measurePhase, nameOf, SCENARIOS, settle } from './phase.js';
-import type { Measure, Phase } from './phase.js';
-import { median } from './median.js';
-import { say, signal } from './session.js';
-import { SHOP_DELAY_MS } from './shop.js';
-import { builtCheckout, startOurs, startOursAtDistance } from './systems/ours.js';
-import { ROOT, withSystem } from './systems/system.js';
+import { atLeast } from '../test/support/number-option.ts';
+import { drive, percentile, WARM_UP } from './load.ts';
+import { nodeWarning } from './machine.ts';
+import { wholeNumbers } from './options.ts';
+import { measurePhase, nameOf, SCENARIOS, settle } from './phase.ts';
+import type { Measure, Phase } from './phase.ts';
+import { median } from './median.ts';
+import { say, signal } from './session.ts';
+import { SHOP_DELAY_MS } from './shop.ts';
+import { builtCheckout, startOurs, startOursAtDistance } from './systems/ours.ts';
+import { ROOT, withSystem } from './systems/system.ts';
 
 type Settings = Readonly<Record<string, string>>;
 type Turn = (phase: Phase) => Promise<Measure>;

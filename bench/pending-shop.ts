@@ -3,14 +3,14 @@ import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Connection } from '@temporalio/client';
 import pg from 'pg';
-import { readActions } from './actions.js';
-import { aPendingOrder, drive, percentile, post, WARM_UP } from './load.js';
-import { median } from './median.js';
-import { say, signal } from './session.js';
-import { startOurs } from './systems/ours.js';
-import type { Ours } from './systems/ours.js';
-import { withSystem } from './systems/system.js';
-import { usageOf } from './usage.js';
+import { readActions } from './actions.ts';
+import { aPendingOrder, drive, percentile, post, WARM_UP } from './load.ts';
+import { median } from './median.ts';
+import { say, signal } from './session.ts';
+import { startOurs } from './systems/ours.ts';
+import type { Ours } from './systems/ours.ts';
+import { withSystem } from './systems/system.ts';
+import { usageOf } from './usage.ts';
 
 /** The worker has its own process, and no payment expires during the run. */
 const SETTINGS = { SPLIT_ROLES: 'on', PAYMENT_ACTION_TIMEOUT_SECONDS: '604800' };

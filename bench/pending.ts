@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
-import { atLeast } from '../test/support/number-option.js';
-import { wholeNumbers } from './options.js';
-import { withShop } from './pending-shop.js';
-import { say, signal } from './session.js';
+import { atLeast } from '../test/support/number-option.ts';
+import { wholeNumbers } from './options.ts';
+import { withShop } from './pending-shop.ts';
+import { say, signal } from './session.ts';
 
 const ABANDONED_SECONDS = 1_800;
 

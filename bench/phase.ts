@@ -1,17 +1,17 @@
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actionsPer, readActions } from './actions.js';
-import type { Actions } from './actions.js';
-import { refundDelaysSince } from './ledgers.js';
-import { aFailingOrder, anOrder, formatSpeed, percentile, runClients } from './load.js';
-import type { LoadResult, OrderRequest, Speed } from './load.js';
-import { callsSince, setDelay } from './services.js';
-import { openShop } from './shop.js';
-import type { Shop } from './shop.js';
-import { SteadyWindow } from './steady-window.js';
-import { PARTS } from './systems/system.js';
-import type { Part, System } from './systems/system.js';
-import { usageOf, writtenBytes } from './usage.js';
+import { actionsPer, readActions } from './actions.ts';
+import type { Actions } from './actions.ts';
+import { refundDelaysSince } from './ledgers.ts';
+import { aFailingOrder, anOrder, formatSpeed, percentile, runClients } from './load.ts';
+import type { LoadResult, OrderRequest, Speed } from './load.ts';
+import { callsSince, setDelay } from './services.ts';
+import { openShop } from './shop.ts';
+import type { Shop } from './shop.ts';
+import { SteadyWindow } from './steady-window.ts';
+import { PARTS } from './systems/system.ts';
+import type { Part, System } from './systems/system.ts';
+import { usageOf, writtenBytes } from './usage.ts';
 
 export const SCENARIOS = ['order', 'replay', 'shop', 'sold-out'] as const;
 

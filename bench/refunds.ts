@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
-import { refundKeyOf } from '../src/orders/store/refund-rows.js';
-import { createRefundStore } from '../src/orders/store/refunds.js';
-import { stepKeys } from '../src/saga/model/index.js';
-import { orderSaga } from '../src/workflows/order-saga.js';
-import { startStack } from '../test/support/stack.js';
-import type { WireResponse } from '../test/support/stack.js';
-import { median } from './median.js';
+import { refundKeyOf } from '../src/orders/store/refund-rows.ts';
+import { createRefundStore } from '../src/orders/store/refunds.ts';
+import { stepKeys } from '../src/saga/model/index.ts';
+import { orderSaga } from '../src/workflows/order-saga.ts';
+import { startStack } from '../test/support/stack.ts';
+import type { WireResponse } from '../test/support/stack.ts';
+import { median } from './median.ts';
 
 const SAMPLES = 5;
 const READERS = 8;

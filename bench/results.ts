@@ -1,11 +1,11 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { format } from 'prettier';
-import type { Machine } from './machine.js';
-import { median } from './median.js';
-import type { Measure, Phase } from './phase.js';
-import type { SystemName } from './systems/catalog.js';
-import { ROOT } from './systems/system.js';
+import type { Machine } from './machine.ts';
+import { median } from './median.ts';
+import type { Measure, Phase } from './phase.ts';
+import type { SystemName } from './systems/catalog.ts';
+import { ROOT } from './systems/system.ts';
 
 export const RESULTS = join(ROOT, 'bench/results/latest.json');
 

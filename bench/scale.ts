@@ -4,13 +4,13 @@
  * machine limits the speedup.
  */
 import { availableParallelism } from 'node:os';
-import { anOrder, drive, formatSpeed, ratios, speedOf } from './load.js';
-import type { Speed, Target } from './load.js';
-import { say, signal } from './session.js';
-import { joinStack, startOurs } from './systems/ours.js';
-import type { Ours } from './systems/ours.js';
-import { withSystem } from './systems/system.js';
-import { usageOf } from './usage.js';
+import { anOrder, drive, formatSpeed, ratios, speedOf } from './load.ts';
+import type { Speed, Target } from './load.ts';
+import { say, signal } from './session.ts';
+import { joinStack, startOurs } from './systems/ours.ts';
+import type { Ours } from './systems/ours.ts';
+import { withSystem } from './systems/system.ts';
+import { usageOf } from './usage.ts';
 
 const MOST_PROCESSES = 3;
 const ROUNDS = 2;

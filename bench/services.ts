@@ -1,6 +1,6 @@
 /** Controls and observes the payment and inventory services, through routes that every release has. */
-import type { Call } from '../src/services/call-log.js';
-import type { Fault, Operation } from '../src/services/faults.js';
+import type { Call } from '../src/services/call-log.ts';
+import type { Fault, Operation } from '../src/services/faults.ts';
 
 export interface Services {
   readonly paymentUrl: string;

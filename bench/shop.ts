@@ -1,10 +1,10 @@
 /** The scenario `shop`: a webhook endpoint, and 3-D Secure on a tenth of the orders. */
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startServer } from '../test/support/local-server.js';
-import { anApprovedOrder, anOrder } from './load.js';
-import type { LoadResult, OrderRequest, Target } from './load.js';
-import { fetchOk } from './services.js';
+import { startServer } from '../test/support/local-server.ts';
+import { anApprovedOrder, anOrder } from './load.ts';
+import type { LoadResult, OrderRequest, Target } from './load.ts';
+import { fetchOk } from './services.ts';
 
 export const SHOP_DELAY_MS = 400;
 

@@ -3,15 +3,15 @@
  * sold-out orders and replays. It runs for 30 minutes, or for `--minutes N`.
  */
 import { Command } from 'commander';
-import { atLeast } from '../test/support/number-option.js';
-import { Ledgers } from './ledgers.js';
-import { aFailingOrder, anOrder, drive, formatSpeed, ratios, speedOf, WARM_UP } from './load.js';
-import type { OrderRequest, Speed } from './load.js';
-import { median } from './median.js';
-import { say, signal } from './session.js';
-import { startOurs } from './systems/ours.js';
-import { withSystem } from './systems/system.js';
-import { usageOf } from './usage.js';
+import { atLeast } from '../test/support/number-option.ts';
+import { Ledgers } from './ledgers.ts';
+import { aFailingOrder, anOrder, drive, formatSpeed, ratios, speedOf, WARM_UP } from './load.ts';
+import type { OrderRequest, Speed } from './load.ts';
+import { median } from './median.ts';
+import { say, signal } from './session.ts';
+import { startOurs } from './systems/ours.ts';
+import { withSystem } from './systems/system.ts';
+import { usageOf } from './usage.ts';
 
 /**
  * Two minutes per third. The last third is compared with the middle one, because caches fill in the

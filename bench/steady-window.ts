@@ -1,5 +1,5 @@
-import { percentile } from './load.js';
-import type { Speed } from './load.js';
+import { percentile } from './load.ts';
+import type { Speed } from './load.ts';
 
 /**
  * Picks the responses of a closed loop's steady state. The window opens when every client has had its first response.

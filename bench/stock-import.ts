@@ -1,8 +1,8 @@
 /** `npm run bench -- stock-import [ROWS]`: the time of `order-saga stock import`, and of the orders that run beside it. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runProcess } from '../test/support/process.js';
-import { startStack } from '../test/support/stack.js';
+import { runProcess } from '../test/support/process.ts';
+import { startStack } from '../test/support/stack.ts';
 
 const SHOPPERS = 8;
 const rows = Number(process.argv[2] ?? 100_000);

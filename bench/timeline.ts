@@ -4,13 +4,13 @@
  */
 import { Agent } from 'node:http';
 import { Client, Connection } from '@temporalio/client';
-import { rowsOf } from './ledgers.js';
-import { anOrder, drive, post, WARM_UP } from './load.js';
-import { median } from './median.js';
-import { say, signal } from './session.js';
-import { startOurs } from './systems/ours.js';
-import type { Ours } from './systems/ours.js';
-import { withSystem } from './systems/system.js';
+import { rowsOf } from './ledgers.ts';
+import { anOrder, drive, post, WARM_UP } from './load.ts';
+import { median } from './median.ts';
+import { say, signal } from './session.ts';
+import { startOurs } from './systems/ours.ts';
+import type { Ours } from './systems/ours.ts';
+import { withSystem } from './systems/system.ts';
 
 const ORDERS = 300;
 

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { OrderSaga } from '../src/client/index.js';
+import { OrderSaga } from '../src/client/index.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const SHOP = join(ROOT, 'examples/storefront');

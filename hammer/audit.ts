@@ -1,16 +1,16 @@
 /** The end of a run's money: waits for the orders to follow the provider, and has `order-saga audit` judge them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { groupBy, isDashboardRefund, isResolved, paidOutsideOf } from './checks/facts.js';
-import { moneyFlaws, providerMoney } from './checks/money.js';
-import { eventsOwed } from './checks/webhooks.js';
-import type { Clients } from './clients.js';
-import { inParallel, readPayments } from './collect.js';
-import type { AuditRow, AuditRun, Recorder } from './journal.js';
-import type { Product } from './product.js';
-import type { Receiver } from './receiver.js';
-import { readOrder, readRefunds } from './refund-operator.js';
-import { tryUntil } from '../test/support/until.js';
+import { groupBy, isDashboardRefund, isResolved, paidOutsideOf } from './checks/facts.ts';
+import { moneyFlaws, providerMoney } from './checks/money.ts';
+import { eventsOwed } from './checks/webhooks.ts';
+import type { Clients } from './clients.ts';
+import { inParallel, readPayments } from './collect.ts';
+import type { AuditRow, AuditRun, Recorder } from './journal.ts';
+import type { Product } from './product.ts';
+import type { Receiver } from './receiver.ts';
+import { readOrder, readRefunds } from './refund-operator.ts';
+import { tryUntil } from '../test/support/until.ts';
 
 /** The change feed is read every few seconds, and a delivery whose worker died waits for 30 s. */
 const TIMEOUT_MS = 120_000;

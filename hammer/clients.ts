@@ -1,19 +1,19 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { orderIdOf } from './checks/facts.js';
-import { actAsCustomer } from './customer.js';
-import type { EndedOrder } from './faults/aftermath.js';
-import type { Sending, Sent, Wire } from '../test/support/send.js';
-import type { Recorder } from './journal.js';
-import { holdBack } from './pace.js';
-import type { Delivery, OrderBody, PlannedOrder, Tenant } from './plan.js';
-import type { Product } from './product.js';
-import { createRandom } from '../test/support/random.js';
-import { createRefundClients } from './refund-clients.js';
-import type { RefundClients } from './refund-clients.js';
-import { createSender } from './sender.js';
-import type { SendRecorded } from './sender.js';
-import { pause } from './pause.js';
+import { orderIdOf } from './checks/facts.ts';
+import { actAsCustomer } from './customer.ts';
+import type { EndedOrder } from './faults/aftermath.ts';
+import type { Sending, Sent, Wire } from '../test/support/send.ts';
+import type { Recorder } from './journal.ts';
+import { holdBack } from './pace.ts';
+import type { Delivery, OrderBody, PlannedOrder, Tenant } from './plan.ts';
+import type { Product } from './product.ts';
+import { createRandom } from '../test/support/random.ts';
+import { createRefundClients } from './refund-clients.ts';
+import type { RefundClients } from './refund-clients.ts';
+import { createSender } from './sender.ts';
+import type { SendRecorded } from './sender.ts';
+import { pause } from './pause.ts';
 
 /** An order as its client knows it. */
 export interface ClientOrder {

@@ -1,7 +1,7 @@
-import type { Clients } from './clients.js';
-import { AS_WORKER } from '../test/support/downstream.js';
-import { ask, send } from '../test/support/send.js';
-import type { Wire } from '../test/support/send.js';
+import type { Clients } from './clients.ts';
+import { AS_WORKER } from '../test/support/downstream.ts';
+import { ask, send } from '../test/support/send.ts';
+import type { Wire } from '../test/support/send.ts';
 import type {
   Entry,
   InventoryLine,
@@ -12,11 +12,11 @@ import type {
   Recorder,
   RefundDocument,
   Stock,
-} from './journal.js';
-import { SKUS, TENANTS } from './plan.js';
-import type { Tenant } from './plan.js';
-import type { Product } from './product.js';
-import { until } from '../test/support/until.js';
+} from './journal.ts';
+import { SKUS, TENANTS } from './plan.ts';
+import type { Tenant } from './plan.ts';
+import type { Product } from './product.ts';
+import { until } from '../test/support/until.ts';
 
 /** The most entries that a ledger returns. A 20-minute run creates about 10,000. */
 const MAX_LINES = 100_000;

@@ -3,19 +3,19 @@
  * the orders and ledgers. The verdict never uses the forecast.
  */
 import type { Client } from '@temporalio/client';
-import { AUDIT_DIFFERENCES, missingInRun } from './checks/coverage.js';
-import { MONEY_KEPT } from './checks/facts.js';
-import type { ClientOrder, Clients } from './clients.js';
-import { AS_WORKER } from '../test/support/downstream.js';
-import type { FaultControl } from '../test/support/downstream.js';
-import { WORKFLOW_TYPES } from './faults/workflows.js';
-import { ask } from '../test/support/send.js';
-import type { Entry, InventoryLine, Journal, OrderDocument, PaymentLine } from './journal.js';
-import type { RefundDocument } from './journal.js';
-import type { Operator } from './operator.js';
-import type { Product } from './product.js';
-import { readRefunds } from './refund-operator.js';
-import { pause } from './pause.js';
+import { AUDIT_DIFFERENCES, missingInRun } from './checks/coverage.ts';
+import { MONEY_KEPT } from './checks/facts.ts';
+import type { ClientOrder, Clients } from './clients.ts';
+import { AS_WORKER } from '../test/support/downstream.ts';
+import type { FaultControl } from '../test/support/downstream.ts';
+import { WORKFLOW_TYPES } from './faults/workflows.ts';
+import { ask } from '../test/support/send.ts';
+import type { Entry, InventoryLine, Journal, OrderDocument, PaymentLine } from './journal.ts';
+import type { RefundDocument } from './journal.ts';
+import type { Operator } from './operator.ts';
+import type { Product } from './product.ts';
+import { readRefunds } from './refund-operator.ts';
+import { pause } from './pause.ts';
 
 /** A snapshot reads every order, which takes CPU from the product. */
 const INTERVAL_MS = 5_000;

@@ -1,10 +1,10 @@
-import { ask, send } from '../test/support/send.js';
-import type { OrderDocument } from './journal.js';
-import type { PlannedCustomer } from './plan-payments.js';
-import type { Tenant } from './plan.js';
-import { SETTINGS } from './product.js';
-import type { Product } from './product.js';
-import { pause } from './pause.js';
+import { ask, send } from '../test/support/send.ts';
+import type { OrderDocument } from './journal.ts';
+import type { PlannedCustomer } from './plan-payments.ts';
+import type { Tenant } from './plan.ts';
+import { SETTINGS } from './product.ts';
+import type { Product } from './product.ts';
+import { pause } from './pause.ts';
 
 const POLL_MS = 400;
 const MAX_POLLS = 100;

@@ -2,9 +2,9 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
 import { historyToJSON } from '@temporalio/common/proto-utils';
-import type { Violation } from './checks/violation.js';
-import type { Journal } from './journal.js';
-import type { Product } from './product.js';
+import type { Violation } from './checks/violation.ts';
+import type { Journal } from './journal.ts';
+import type { Product } from './product.ts';
 
 /** The first few violating orders are enough to show what happened. */
 const MAX_HISTORIES = 30;

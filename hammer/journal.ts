@@ -1,7 +1,7 @@
 import { createWriteStream } from 'node:fs';
 import { once } from 'node:events';
-import type { ReplayFailure } from '../test/support/replay-server.js';
-import type { StepLine } from '../test/support/shop-services.js';
+import type { ReplayFailure } from '../test/support/replay-server.ts';
+import type { StepLine } from '../test/support/shop-services.ts';
 
 /** The kinds of request. `by-hand` is an operator's direct call to a service. */
 type RequestKind =

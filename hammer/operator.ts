@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { byHandKeyOf, MONEY_KEPT, OUTSIDE } from './checks/facts.js';
-import type { Clients } from './clients.js';
-import { AS_WORKER } from '../test/support/downstream.js';
-import { ask } from '../test/support/send.js';
-import type { Sending } from '../test/support/send.js';
-import type { Hold, OrderDocument, Recorder } from './journal.js';
-import type { Product } from './product.js';
-import { createRandom } from '../test/support/random.js';
-import { helpStuckRefunds } from './refund-operator.js';
-import { createRunbook } from './runbook.js';
+import { byHandKeyOf, MONEY_KEPT, OUTSIDE } from './checks/facts.ts';
+import type { Clients } from './clients.ts';
+import { AS_WORKER } from '../test/support/downstream.ts';
+import { ask } from '../test/support/send.ts';
+import type { Sending } from '../test/support/send.ts';
+import type { Hold, OrderDocument, Recorder } from './journal.ts';
+import type { Product } from './product.ts';
+import { createRandom } from '../test/support/random.ts';
+import { helpStuckRefunds } from './refund-operator.ts';
+import { createRunbook } from './runbook.ts';
 
 /** Limits the operator's reads. Few orders need an operator, and the product has other work. */
 const READS_PER_SECOND = 30;

@@ -1,8 +1,8 @@
 /** Extends a run until it has its coverage. */
-import { faultCase } from './checks/coverage.js';
-import type { CoverageWatch } from './coverage-watch.js';
-import type { Nemesis } from './faults/nemesis.js';
-import { ACTIONS } from './journal.js';
+import { faultCase } from './checks/coverage.ts';
+import type { CoverageWatch } from './coverage-watch.ts';
+import type { Nemesis } from './faults/nemesis.ts';
+import { ACTIONS } from './journal.ts';
 
 /** By case, the fault that brings it about. The other cases only need more orders. */
 export const CAUSES: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** Holds back new orders while the product is behind, so that a slow machine gets fewer of them. */
-import type { Wire } from '../test/support/send.js';
-import type { PlannedOrder } from './plan.js';
-import { tryUntil } from '../test/support/until.js';
+import type { Wire } from '../test/support/send.ts';
+import type { PlannedOrder } from './plan.ts';
+import { tryUntil } from '../test/support/until.ts';
 
 /** Enough to keep two cores busy, and few enough that one core meets the steps' deadlines. */
 const MAX_OPEN = 8;

@@ -1,4 +1,4 @@
-import type { Random } from '../test/support/random.js';
+import type { Random } from '../test/support/random.ts';
 
 export interface PlannedCustomer {
   /** An abandoned payment stays pending until its deadline. */

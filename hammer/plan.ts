@@ -1,7 +1,7 @@
-import { planCustomer, planRefunds, RETURNABLE_UNITS } from './plan-payments.js';
-import type { PlannedCustomer, PlannedRefunds } from './plan-payments.js';
-import { createRandom } from '../test/support/random.js';
-import type { Random } from '../test/support/random.js';
+import { planCustomer, planRefunds, RETURNABLE_UNITS } from './plan-payments.ts';
+import type { PlannedCustomer, PlannedRefunds } from './plan-payments.ts';
+import { createRandom } from '../test/support/random.ts';
+import type { Random } from '../test/support/random.ts';
 
 export const TENANTS = ['north', 'south'] as const;
 export type Tenant = (typeof TENANTS)[number];

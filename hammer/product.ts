@@ -11,15 +11,15 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { SERVICE_TOKEN } from '../test/support/downstream.js';
-import { openProxy } from '../test/support/tcp-proxy.js';
-import type { TcpProxy } from '../test/support/tcp-proxy.js';
-import { ask } from '../test/support/send.js';
-import { TENANTS } from './plan.js';
-import type { Tenant } from './plan.js';
-import type { ShopServices } from '../test/support/shop-services.js';
-import type { Stripe } from './stripe.js';
-import { tryUntil, until } from '../test/support/until.js';
+import { SERVICE_TOKEN } from '../test/support/downstream.ts';
+import { openProxy } from '../test/support/tcp-proxy.ts';
+import type { TcpProxy } from '../test/support/tcp-proxy.ts';
+import { ask } from '../test/support/send.ts';
+import { TENANTS } from './plan.ts';
+import type { Tenant } from './plan.ts';
+import type { ShopServices } from '../test/support/shop-services.ts';
+import type { Stripe } from './stripe.ts';
+import { tryUntil, until } from '../test/support/until.ts';
 
 /**
  * The processes of `npm start`, whose API and worker may be one, plus a second API and worker

@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { Webhook } from 'standardwebhooks';
-import { MONEY_KEPT, orderIdOf } from './checks/facts.js';
-import { FINAL_EVENT, nameOf } from './checks/webhooks.js';
-import type { Clients } from './clients.js';
-import { ask } from '../test/support/send.js';
-import type { OrderDocument, Recorder, RefundDocument } from './journal.js';
-import { serveOnLoopback } from '../test/support/local-server.js';
-import { TENANTS } from './plan.js';
-import type { Product } from './product.js';
-import { createRandom } from '../test/support/random.js';
-import { tryUntil } from '../test/support/until.js';
+import { MONEY_KEPT, orderIdOf } from './checks/facts.ts';
+import { FINAL_EVENT, nameOf } from './checks/webhooks.ts';
+import type { Clients } from './clients.ts';
+import { ask } from '../test/support/send.ts';
+import type { OrderDocument, Recorder, RefundDocument } from './journal.ts';
+import { serveOnLoopback } from '../test/support/local-server.ts';
+import { TENANTS } from './plan.ts';
+import type { Product } from './product.ts';
+import { createRandom } from '../test/support/random.ts';
+import { tryUntil } from '../test/support/until.ts';
 
 const FAILURE_RATE = 0.1;
 

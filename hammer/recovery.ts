@@ -1,13 +1,13 @@
 /** The phases after the faults: heal, let everything end by itself, and repeat every key. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isFinal } from './clients.js';
-import type { ClientOrder, Clients } from './clients.js';
-import { inParallel } from './collect.js';
-import { ask } from '../test/support/send.js';
-import type { Recorder } from './journal.js';
-import type { Product } from './product.js';
-import { readOrder, readRefunds } from './refund-operator.js';
-import { tryUntil } from '../test/support/until.js';
+import { isFinal } from './clients.ts';
+import type { ClientOrder, Clients } from './clients.ts';
+import { inParallel } from './collect.ts';
+import { ask } from '../test/support/send.ts';
+import type { Recorder } from './journal.ts';
+import type { Product } from './product.ts';
+import { readOrder, readRefunds } from './refund-operator.ts';
+import { tryUntil } from '../test/support/until.ts';
 
 /** How long orders get to end without their clients. Backoffs and timeouts are only seconds. */
 const RECOVERY_MS = 180_000;

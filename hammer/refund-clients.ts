@@ -1,17 +1,17 @@
 import { randomUUID } from 'node:crypto';
-import { OUTSIDE, problemOf, refundIdOf } from './checks/facts.js';
-import { AS_WORKER } from '../test/support/downstream.js';
-import { send } from '../test/support/send.js';
-import type { Wire } from '../test/support/send.js';
-import type { Units } from './journal.js';
-import type { PlannedRefund } from './plan-payments.js';
-import { SKUS, SLOW_REFUND_METHOD } from './plan.js';
-import type { PlannedOrder } from './plan.js';
-import type { Product } from './product.js';
-import { createRandom } from '../test/support/random.js';
-import type { SendRecorded } from './sender.js';
-import { pause } from './pause.js';
-import { tryUntil } from '../test/support/until.js';
+import { OUTSIDE, problemOf, refundIdOf } from './checks/facts.ts';
+import { AS_WORKER } from '../test/support/downstream.ts';
+import { send } from '../test/support/send.ts';
+import type { Wire } from '../test/support/send.ts';
+import type { Units } from './journal.ts';
+import type { PlannedRefund } from './plan-payments.ts';
+import { SKUS, SLOW_REFUND_METHOD } from './plan.ts';
+import type { PlannedOrder } from './plan.ts';
+import type { Product } from './product.ts';
+import { createRandom } from '../test/support/random.ts';
+import type { SendRecorded } from './sender.ts';
+import { pause } from './pause.ts';
+import { tryUntil } from '../test/support/until.ts';
 
 /** One idempotency key of a refund, as its client knows it. */
 export interface RefundKey {

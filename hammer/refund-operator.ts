@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { AS_WORKER } from '../test/support/downstream.js';
-import { ask } from '../test/support/send.js';
-import type { InventoryLine, OrderDocument, RefundDocument } from './journal.js';
-import type { Product } from './product.js';
-import type { Random } from '../test/support/random.js';
-import type { Runbook } from './runbook.js';
-import type { SendRecorded } from './sender.js';
+import { AS_WORKER } from '../test/support/downstream.ts';
+import { ask } from '../test/support/send.ts';
+import type { InventoryLine, OrderDocument, RefundDocument } from './journal.ts';
+import type { Product } from './product.ts';
+import type { Random } from '../test/support/random.ts';
+import type { Runbook } from './runbook.ts';
+import type { SendRecorded } from './sender.ts';
 
 /** A list of refunds as an operator reads it. Undefined if no API responds. */
 export async function readRefunds(

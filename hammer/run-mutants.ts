@@ -5,13 +5,13 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command, Option } from 'commander';
-import { cleanUpAtExit, temporaryFolder } from '../test/support/cleanup.js';
-import { copyProduct, withMutant } from './mutants/copy.js';
-import { judgeByHammer, judgeByTests, passingTests } from './mutants/judges.js';
-import type { Mutant } from './mutants/mutant.js';
-import { MUTANTS } from './mutants/mutants.js';
-import { resultsPage, textOf } from './mutants/results-page.js';
-import type { Verdict, Verdicts } from './mutants/results-page.js';
+import { cleanUpAtExit, temporaryFolder } from '../test/support/cleanup.ts';
+import { copyProduct, withMutant } from './mutants/copy.ts';
+import { judgeByHammer, judgeByTests, passingTests } from './mutants/judges.ts';
+import type { Mutant } from './mutants/mutant.ts';
+import { MUTANTS } from './mutants/mutants.ts';
+import { resultsPage, textOf } from './mutants/results-page.ts';
+import type { Verdict, Verdicts } from './mutants/results-page.ts';
 
 interface Options {
   readonly only: readonly string[];

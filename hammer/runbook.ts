@@ -1,9 +1,9 @@
 /** What an operator does about a call that a resolve holds, or that a Dashboard refund has stopped. */
-import { IN_FLIGHT_MS } from './checks/held-calls.js';
-import type { Clients } from './clients.js';
-import type { Action, Hold, Recorder } from './journal.js';
-import type { Product } from './product.js';
-import type { Random } from '../test/support/random.js';
+import { IN_FLIGHT_MS } from './checks/held-calls.ts';
+import type { Clients } from './clients.ts';
+import type { Action, Hold, Recorder } from './journal.ts';
+import type { Product } from './product.ts';
+import type { Random } from '../test/support/random.ts';
 
 /** A colleague retries a call for this long before the operator decides. A stop must outlast the checker's allowance. */
 const WAIT_MS = { held: 2_000, stopped: IN_FLIGHT_MS + 3_000 };

@@ -1,6 +1,6 @@
-import { send } from '../test/support/send.js';
-import type { Sending, Sent } from '../test/support/send.js';
-import type { Invoke, Recorder } from './journal.js';
+import { send } from '../test/support/send.ts';
+import type { Sending, Sent } from '../test/support/send.ts';
+import type { Invoke, Recorder } from './journal.ts';
 
 export type SendRecorded = (
   invoke: Omit<Invoke, 'type' | 'id'>,

@@ -1,6 +1,6 @@
 /** Turns the fake Stripe's own records into what the checker judges. Amounts are in yen, which Stripe does not scale. */
-import { groupBy, isOfRefund } from './checks/facts.js';
-import type { OpenPayment, PaymentLine, ProviderChanges } from './journal.js';
+import { groupBy, isOfRefund } from './checks/facts.ts';
+import type { OpenPayment, PaymentLine, ProviderChanges } from './journal.ts';
 
 type Metadata = Readonly<Record<string, string>>;
 

@@ -1,15 +1,15 @@
 /** Stripe's side of a run: the fake with its random faults, an unreliable path for its events, a bank, and the aftermath. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isOfRefund } from './checks/facts.js';
-import { FAULTS } from '../test/support/fake-stripe/faults.js';
-import { startFakeStripe } from '../test/support/fake-stripe/server.js';
-import { createAftermath } from './faults/aftermath.js';
-import type { EndedOrder } from './faults/aftermath.js';
-import { serveOnLoopback } from '../test/support/local-server.js';
-import { createRandom } from '../test/support/random.js';
-import type { SendRecorded } from './sender.js';
-import { changesOf, ledgerOf, openPaymentsOf } from './stripe-records.js';
-import type { StripeRecords } from './stripe-records.js';
+import { isOfRefund } from './checks/facts.ts';
+import { FAULTS } from '../test/support/fake-stripe/faults.ts';
+import { startFakeStripe } from '../test/support/fake-stripe/server.ts';
+import { createAftermath } from './faults/aftermath.ts';
+import type { EndedOrder } from './faults/aftermath.ts';
+import { serveOnLoopback } from '../test/support/local-server.ts';
+import { createRandom } from '../test/support/random.ts';
+import type { SendRecorded } from './sender.ts';
+import { changesOf, ledgerOf, openPaymentsOf } from './stripe-records.ts';
+import type { StripeRecords } from './stripe-records.ts';
 
 const WEBHOOK_SECRET = 'whsec_hammer';
 

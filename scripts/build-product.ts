@@ -1,13 +1,13 @@
 import { pathToFileURL } from 'node:url';
 import { sourceDigest, STAMP } from '../bin/checkout.js';
-import { writeAdapterTypes } from './adapter-types.js';
-import { compile } from './compile.js';
-import { bundleConsole } from './console-bundle.js';
-import { writeEntryPoints } from './entry-points.js';
-import { removeStaleOutput } from './stale-output.js';
-import { bundleWorkflows } from './workflow-bundle.js';
-import type { BundleName } from './workflow-bundle.js';
-import { writeIfChanged } from './write-if-changed.js';
+import { writeAdapterTypes } from './adapter-types.ts';
+import { compile } from './compile.ts';
+import { bundleConsole } from './console-bundle.ts';
+import { writeEntryPoints } from './entry-points.ts';
+import { removeStaleOutput } from './stale-output.ts';
+import { bundleWorkflows } from './workflow-bundle.ts';
+import type { BundleName } from './workflow-bundle.ts';
+import { writeIfChanged } from './write-if-changed.ts';
 
 /** Builds `dist`. Each step leaves current files alone. @param bundles default: all. */
 export async function buildProduct(bundles?: readonly BundleName[]): Promise<void> {

@@ -1,11 +1,11 @@
 /** Writes out `src/client/schemas.ts` as plain TypeScript, so that the packed client does not need TypeBox. */
-import { componentSchemas } from '../src/api/openapi/components.js';
-import '../src/api/schemas/documents.js';
-import { ListQuery } from '../src/api/schemas/list-query.js';
-import { PlaceOrderBody } from '../src/api/schemas/place-order.js';
-import { RefundBody } from '../src/api/schemas/refund.js';
-import { PlacedRefundSchema } from '../src/orders/document-schemas.js';
-import { EVENT_TYPES } from '../src/webhooks/endpoints.js';
+import { componentSchemas } from '../src/api/openapi/components.ts';
+import '../src/api/schemas/documents.ts';
+import { ListQuery } from '../src/api/schemas/list-query.ts';
+import { PlaceOrderBody } from '../src/api/schemas/place-order.ts';
+import { RefundBody } from '../src/api/schemas/refund.ts';
+import { PlacedRefundSchema } from '../src/orders/document-schemas.ts';
+import { EVENT_TYPES } from '../src/webhooks/endpoints.ts';
 
 interface Schema {
   readonly $ref?: string;

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { writeIfChanged } from './write-if-changed.js';
+import { writeIfChanged } from './write-if-changed.ts';
 
 const source = fileURLToPath(new URL('../src/console/', import.meta.url));
 const target = fileURLToPath(new URL('../dist/desk/', import.meta.url));

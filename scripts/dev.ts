@@ -3,17 +3,17 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 import { build } from 'esbuild';
-import { addEnvFileOption } from '../src/cli/env-file/option.js';
-import { PROCESS_SCRIPTS } from '../src/launcher/entry-points.js';
-import { stackSettings } from '../src/launcher/environment.js';
-import type { AppProcess, Restart } from '../src/launcher/launch-options.js';
-import { launch } from '../src/launcher/launcher.js';
-import type { Program } from '../src/launcher/process/server-process.js';
-import { stopOnSignal } from '../src/launcher/process/stop-on-signal.js';
-import { processEnvironment } from '../src/platform/config.js';
-import { reasonOf } from '../src/util/reason-of.js';
-import { buildProduct } from './build-product.js';
-import { buildFailure, runOnEdits } from './watch.js';
+import { addEnvFileOption } from '../src/cli/env-file/option.ts';
+import { PROCESS_SCRIPTS } from '../src/launcher/entry-points.ts';
+import { stackSettings } from '../src/launcher/environment.ts';
+import type { AppProcess, Restart } from '../src/launcher/launch-options.ts';
+import { launch } from '../src/launcher/launcher.ts';
+import type { Program } from '../src/launcher/process/server-process.ts';
+import { stopOnSignal } from '../src/launcher/process/stop-on-signal.ts';
+import { processEnvironment } from '../src/platform/config.ts';
+import { reasonOf } from '../src/util/reason-of.ts';
+import { buildProduct } from './build-product.ts';
+import { buildFailure, runOnEdits } from './watch.ts';
 
 /** By default, Temporal waits up to ten minutes before it repeats a failed workflow task on the fixed code. */
 const TEMPORAL_CONFIG = ['history.workflowTaskRetryMaxInterval="1s"'];

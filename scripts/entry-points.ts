@@ -1,4 +1,4 @@
-import { writeIfChanged } from './write-if-changed.js';
+import { writeIfChanged } from './write-if-changed.ts';
 
 /** Paths under `dist/` that deployments run and that have no source file, and the code of each. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
 /** `npm run pack:client [-- folder]`: packs `src/client` as `@order-saga/client`, and prints the tarball's path. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientTypes } from './client-types.js';
-import { compile, pack, ROOT } from './pack.js';
+import { clientTypes } from './client-types.ts';
+import { compile, pack, ROOT } from './pack.ts';
 
 const entry = (format: string) => ({
   types: `./dist/${format}/index.d.ts`,

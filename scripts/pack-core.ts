@@ -2,9 +2,9 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ENTRY_POINTS from '../src/saga/entry-points.json' with { type: 'json' };
-import { buildCommonJs, vendoredDependencies } from './commonjs.js';
-import { pack, ROOT } from './pack.js';
-import type { AppManifest } from './pack.js';
+import { buildCommonJs, vendoredDependencies } from './commonjs.ts';
+import { pack, ROOT } from './pack.ts';
+import type { AppManifest } from './pack.ts';
 
 const SUBPATHS = ENTRY_POINTS.filter((name) => name !== 'client');
 const DEPENDENCIES = ['canonicalize', 'dataloader', 'fastify-plugin'];

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { watch } from 'chokidar';
 import { isScratchFile } from '../bin/checkout.js';
-import { reasonOf } from '../src/util/reason-of.js';
+import { reasonOf } from '../src/util/reason-of.ts';
 
 /** An editor or git writes several files within this time. */
 const SETTLE_MS = 100;

@@ -1,7 +1,7 @@
 /** Process: API and worker in one, so that orders use eager workflow start. */
-import { serveApi } from './api/serve-api.js';
-import { runProcess } from './platform/run-process.js';
-import { createOrderWorker } from './worker/worker.js';
+import { serveApi } from './api/serve-api.ts';
+import { runProcess } from './platform/run-process.ts';
+import { createOrderWorker } from './worker/worker.ts';
 
 await runProcess('app', async (config, logger) => {
   const worker = createOrderWorker(config, logger);

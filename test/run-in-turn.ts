@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { concurrently } from 'concurrently';
-import { cleanUpAtExit, temporaryFolder } from './support/cleanup.js';
+import { cleanUpAtExit, temporaryFolder } from './support/cleanup.ts';
 
 /** Runs commands one after another, also after a failure. They note their tests in one file, for the suite `named`. */
 export async function runInTurn(

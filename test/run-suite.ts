@@ -2,11 +2,11 @@ import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import pLimit from 'p-limit';
-import { cleanUpAtExit } from './support/cleanup.js';
-import { groupsOf, runsAlone } from './suites.js';
-import { built, MOCHA, ROOT } from './support/build.js';
-import { startProcess } from './support/process.js';
-import { temporalCli } from './support/temporal-cli.js';
+import { cleanUpAtExit } from './support/cleanup.ts';
+import { groupsOf, runsAlone } from './suites.ts';
+import { built, MOCHA, ROOT } from './support/build.ts';
+import { startProcess } from './support/process.ts';
+import { temporalCli } from './support/temporal-cli.ts';
 
 interface Result {
   readonly passing: number;

@@ -4,10 +4,10 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cleanUpAtExit } from './support/cleanup.js';
-import { buildProduct } from '../scripts/build-product.js';
-import { buildFailure, runOnEdits } from '../scripts/watch.js';
-import { MOCHA } from './support/build.js';
+import { cleanUpAtExit } from './support/cleanup.ts';
+import { buildProduct } from '../scripts/build-product.ts';
+import { buildFailure, runOnEdits } from '../scripts/watch.ts';
+import { MOCHA } from './support/build.ts';
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 

@@ -1,7 +1,7 @@
 /** `npm test -- [SUITE] [options]`. README.md, beside this file, describes the suites. */
-import { runInTurn } from './run-in-turn.js';
-import { runSuite } from './run-suite.js';
-import { SUITE_NAMES } from './suites.js';
+import { runInTurn } from './run-in-turn.ts';
+import { runSuite } from './run-suite.ts';
+import { SUITE_NAMES } from './suites.ts';
 
 const args = process.argv.slice(2);
 const [name = '', ...options] = /^[^-]/.test(args[0] ?? '') ? args : ['quick', ...args];
@@ -10,10 +10,10 @@ const suites = (...names: string[]): string[] => names.map((one) => `npm test --
 
 /** The suites that are more than a run of mocha. */
 const PROGRAMS = new Map<string, () => Promise<unknown>>([
-  ['cluster', () => import('./e2e/cluster/run.js')],
+  ['cluster', () => import('./e2e/cluster/run.ts')],
   [
     'named',
-    async () => (await import('./support/check-named-tests.js')).checkNamedTests(options[0]),
+    async () => (await import('./support/check-named-tests.ts')).checkNamedTests(options[0]),
   ],
   ['under-fault', () => runInTurn(suites('interrupted', 'faults'))],
   [

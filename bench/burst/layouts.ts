@@ -1,8 +1,8 @@
 /** The stacks that take a burst. */
-import { joinStack, startOurs } from '../systems/ours.js';
-import type { Ours } from '../systems/ours.js';
-import { TOKEN } from '../systems/system.js';
-import type { SystemContext } from '../systems/system.js';
+import { joinStack, startOurs } from '../systems/ours.ts';
+import type { Ours } from '../systems/ours.ts';
+import { TOKEN } from '../systems/system.ts';
+import type { SystemContext } from '../systems/system.ts';
 
 export const OTHER_TOKEN = 'the-token-of-another-tenant';
 

@@ -1,14 +1,14 @@
 /** Sends one burst, and reads what became of it from the databases. */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { rowsOf } from '../ledgers.js';
-import { anOrder, drive, percentile, post } from '../load.js';
-import type { Target } from '../load.js';
-import { signal } from '../session.js';
-import type { Ours } from '../systems/ours.js';
-import { usageOf } from '../usage.js';
-import { OTHER_TOKEN } from './layouts.js';
-import type { BurstStack } from './layouts.js';
+import { rowsOf } from '../ledgers.ts';
+import { anOrder, drive, percentile, post } from '../load.ts';
+import type { Target } from '../load.ts';
+import { signal } from '../session.ts';
+import type { Ours } from '../systems/ours.ts';
+import { usageOf } from '../usage.ts';
+import { OTHER_TOKEN } from './layouts.ts';
+import type { BurstStack } from './layouts.ts';
 
 const CONNECTIONS = 100;
 const POLL_INTERVAL_MS = 2_000;

@@ -1,13 +1,13 @@
 /** `npm run bench -- --burst`: compares many orders at once with the same stack's steady rate. */
-import { anOrder, drive, speedOf, WARM_UP } from '../load.js';
-import { settle } from '../phase.js';
-import { say, signal } from '../session.js';
-import { withSystem } from '../systems/system.js';
-import { LAYOUTS } from './layouts.js';
-import type { BurstStack, Layout } from './layouts.js';
-import { measureBurst } from './measure.js';
-import type { Burst } from './measure.js';
-import { countWork } from './work.js';
+import { anOrder, drive, speedOf, WARM_UP } from '../load.ts';
+import { settle } from '../phase.ts';
+import { say, signal } from '../session.ts';
+import { withSystem } from '../systems/system.ts';
+import { LAYOUTS } from './layouts.ts';
+import type { BurstStack, Layout } from './layouts.ts';
+import { measureBurst } from './measure.ts';
+import type { Burst } from './measure.ts';
+import { countWork } from './work.ts';
 
 /** As long as the reconciler's interval, so that it includes one round. */
 const STEADY = { inFlight: 16, seconds: 20, next: anOrder, signal };

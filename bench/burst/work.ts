@@ -1,8 +1,8 @@
 /** What a stack does per order. The difference between a burst and steady load is work that the burst repeats. */
-import { actionsPer } from '../actions.js';
-import { fetchOk } from '../services.js';
-import { usageOf } from '../usage.js';
-import type { BurstStack } from './layouts.js';
+import { actionsPer } from '../actions.ts';
+import { fetchOk } from '../services.ts';
+import { usageOf } from '../usage.ts';
+import type { BurstStack } from './layouts.ts';
 
 type Work = Record<string, number>;
 

@@ -2,13 +2,13 @@
 import { globalAgent } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { execute } from '../../test/support/process.js';
-import { aPendingOrder, post } from '../load.js';
-import { fetchOk } from '../services.js';
-import { say, signal } from '../session.js';
-import { ROOT } from '../systems/system.js';
-import { addHistory, SECONDS_PER_ORDER } from './history.js';
-import type { Stack } from './stack.js';
+import { execute } from '../../test/support/process.ts';
+import { aPendingOrder, post } from '../load.ts';
+import { fetchOk } from '../services.ts';
+import { say, signal } from '../session.ts';
+import { ROOT } from '../systems/system.ts';
+import { addHistory, SECONDS_PER_ORDER } from './history.ts';
+import type { Stack } from './stack.ts';
 
 const GROWTH = 6;
 const MAX_RATIO = 2;

@@ -1,7 +1,7 @@
 /** A shop's past, written with SQL: finished orders, their refunds, disputes and stored payments, and both ledgers. */
 import type pg from 'pg';
-import { refundKeyOf } from '../../src/orders/store/refund-rows.js';
-import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
+import { refundKeyOf } from '../../src/orders/store/refund-rows.ts';
+import type { DatabaseName } from '../../src/platform/postgres/migrate.ts';
 
 export type Databases = Readonly<Record<DatabaseName, pg.Client>>;
 

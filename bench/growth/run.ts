@@ -1,11 +1,11 @@
 /** `npm run bench:growth`: what a shop's age costs. Each part has a stack of its own, and prints ratios within its run. */
 import { Command, Option } from 'commander';
-import { atLeast } from '../../test/support/number-option.js';
-import { compareBuffers } from './buffers.js';
-import { measureSize } from './size.js';
-import { compareSpeed } from './speed.js';
-import { withStack } from './stack.js';
-import type { Stack } from './stack.js';
+import { atLeast } from '../../test/support/number-option.ts';
+import { compareBuffers } from './buffers.ts';
+import { measureSize } from './size.ts';
+import { compareSpeed } from './speed.ts';
+import { withStack } from './stack.ts';
+import type { Stack } from './stack.ts';
 
 const PARTS = {
   buffers: compareBuffers,

@@ -1,9 +1,9 @@
 /** Times each search in a large shop and in a small one. */
 import { createHash, randomInt } from 'node:crypto';
-import { percentile } from '../load.js';
-import { say, signal } from '../session.js';
-import type { System } from '../systems/system.js';
-import { SECONDS_PER_ORDER } from './history.js';
+import { percentile } from '../load.ts';
+import { say, signal } from '../session.ts';
+import type { System } from '../systems/system.ts';
+import { SECONDS_PER_ORDER } from './history.ts';
 
 export const FEW_ROWS = 10_000;
 

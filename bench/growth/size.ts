@@ -1,10 +1,10 @@
 /** Measures what an order leaves in Postgres permanently, with real orders. */
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { anOrder, drive } from '../load.js';
-import type { OrderRequest } from '../load.js';
-import { say, signal } from '../session.js';
-import type { Stack } from './stack.js';
+import { anOrder, drive } from '../load.ts';
+import type { OrderRequest } from '../load.ts';
+import { say, signal } from '../session.ts';
+import type { Stack } from './stack.ts';
 
 const ORDERS = 2_000;
 

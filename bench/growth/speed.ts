@@ -2,13 +2,13 @@
  * Places orders with empty tables, with many finished orders, and while as many expired idempotency records are purged.
  * It also compares the searches with those of a small shop.
  */
-import { anOrder, drive, formatSpeed, ratios, speedOf, WARM_UP } from '../load.js';
-import type { Speed } from '../load.js';
-import { say, signal } from '../session.js';
-import { addHistory, addRecords } from './history.js';
-import { compareSearches, FEW_ROWS } from './searches.js';
-import { withStack } from './stack.js';
-import type { Stack } from './stack.js';
+import { anOrder, drive, formatSpeed, ratios, speedOf, WARM_UP } from '../load.ts';
+import type { Speed } from '../load.ts';
+import { say, signal } from '../session.ts';
+import { addHistory, addRecords } from './history.ts';
+import { compareSearches, FEW_ROWS } from './searches.ts';
+import { withStack } from './stack.ts';
+import type { Stack } from './stack.ts';
 
 const IN_FLIGHT = 8;
 const SECONDS = 15;

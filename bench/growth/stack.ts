@@ -2,14 +2,14 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import pg from 'pg';
-import { startPostgres } from '../../src/launcher/postgres/server.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { say, signal } from '../session.js';
-import { startOurs } from '../systems/ours.js';
-import type { Ours } from '../systems/ours.js';
-import { withSystem } from '../systems/system.js';
-import type { SystemContext } from '../systems/system.js';
-import type { Databases } from './history.js';
+import { startPostgres } from '../../src/launcher/postgres/server.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { say, signal } from '../session.ts';
+import { startOurs } from '../systems/ours.ts';
+import type { Ours } from '../systems/ours.ts';
+import { withSystem } from '../systems/system.ts';
+import type { SystemContext } from '../systems/system.ts';
+import type { Databases } from './history.ts';
 
 /** A short interval, so that the purge starts soon after the rows are inserted. */
 const SETTINGS = { PURGE_INTERVAL_SECONDS: '5', RATE_LIMIT_PER_MINUTE: '1000000000' };

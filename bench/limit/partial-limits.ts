@@ -1,15 +1,15 @@
 /** Steady orders against 429s that slowing down cannot cure. */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError } from '../../test/support/fake-stripe/account.js';
-import { placeAll } from '../burst/measure.js';
-import { percentile, post } from '../load.js';
-import type { OrderRequest, Target } from '../load.js';
-import { say, signal } from '../session.js';
-import { startOurs } from '../systems/ours.js';
-import type { SystemContext } from '../systems/system.js';
-import { anOrder, placeSome } from './sale.js';
-import { startShopService, startStripe } from './services.js';
+import { ApiError } from '../../test/support/fake-stripe/account.ts';
+import { placeAll } from '../burst/measure.ts';
+import { percentile, post } from '../load.ts';
+import type { OrderRequest, Target } from '../load.ts';
+import { say, signal } from '../session.ts';
+import { startOurs } from '../systems/ours.ts';
+import type { SystemContext } from '../systems/system.ts';
+import { anOrder, placeSome } from './sale.ts';
+import { startShopService, startStripe } from './services.ts';
 
 const WARM_UP_ORDERS = 80;
 const ORDERS_PER_SECOND = 2;

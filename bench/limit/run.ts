@@ -1,15 +1,15 @@
 /** `npm run bench -- --limit`: orders against a service that limits calls. */
-import { TENANTS } from '../burst/layouts.js';
-import { say, signal } from '../session.js';
-import { joinStack, startOurs } from '../systems/ours.js';
-import { startDbos, startRestate } from '../systems/peers.js';
-import { withSystem } from '../systems/system.js';
-import type { SystemContext } from '../systems/system.js';
-import { limitedCustomer, lockedPayments, sharedAllowance } from './partial-limits.js';
-import { placeSome, sellOnOurs, sellOnPeer, timeOtherTenant, timeRefund } from './sale.js';
-import type { Sale } from './sale.js';
-import { startLimitedStep, startLimitedStripe } from './services.js';
-import type { LimitedService } from './services.js';
+import { TENANTS } from '../burst/layouts.ts';
+import { say, signal } from '../session.ts';
+import { joinStack, startOurs } from '../systems/ours.ts';
+import { startDbos, startRestate } from '../systems/peers.ts';
+import { withSystem } from '../systems/system.ts';
+import type { SystemContext } from '../systems/system.ts';
+import { limitedCustomer, lockedPayments, sharedAllowance } from './partial-limits.ts';
+import { placeSome, sellOnOurs, sellOnPeer, timeOtherTenant, timeRefund } from './sale.ts';
+import type { Sale } from './sale.ts';
+import { startLimitedStep, startLimitedStripe } from './services.ts';
+import type { LimitedService } from './services.ts';
 
 type Scenario = (context: SystemContext) => Promise<void>;
 type StartService = (context: SystemContext) => Promise<LimitedService>;

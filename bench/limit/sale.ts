@@ -2,15 +2,15 @@
 import { randomUUID } from 'node:crypto';
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OTHER_TOKEN } from '../burst/layouts.js';
-import { haveAllEnded, placeAll } from '../burst/measure.js';
-import { rowsOf } from '../ledgers.js';
-import { drive, post } from '../load.js';
-import type { OrderRequest, Target } from '../load.js';
-import { fetchOk } from '../services.js';
-import { signal } from '../session.js';
-import type { Ours } from '../systems/ours.js';
-import type { System } from '../systems/system.js';
+import { OTHER_TOKEN } from '../burst/layouts.ts';
+import { haveAllEnded, placeAll } from '../burst/measure.ts';
+import { rowsOf } from '../ledgers.ts';
+import { drive, post } from '../load.ts';
+import type { OrderRequest, Target } from '../load.ts';
+import { fetchOk } from '../services.ts';
+import { signal } from '../session.ts';
+import type { Ours } from '../systems/ours.ts';
+import type { System } from '../systems/system.ts';
 
 const POLL_INTERVAL_MS = 500;
 

@@ -1,10 +1,10 @@
 /** The services that limit calls: a fake Stripe, and a shop's own check or step. */
-import type { RateLimit } from '../../test/support/fake-stripe/faults.js';
-import { startFakeStripe } from '../../test/support/fake-stripe/server.js';
-import type { FakeStripe } from '../../test/support/fake-stripe/server.js';
-import { serveOnLoopback } from '../../test/support/local-server.js';
-import { tokenBucket } from '../../test/support/token-bucket.js';
-import type { SystemContext } from '../systems/system.js';
+import type { RateLimit } from '../../test/support/fake-stripe/faults.ts';
+import { startFakeStripe } from '../../test/support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../test/support/fake-stripe/server.ts';
+import { serveOnLoopback } from '../../test/support/local-server.ts';
+import { tokenBucket } from '../../test/support/token-bucket.ts';
+import type { SystemContext } from '../systems/system.ts';
 
 const STRIPE_LATENCY_MS = 100;
 

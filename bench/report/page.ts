@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
-import type { Results } from '../results.js';
-import { ROOT } from '../systems/system.js';
-import { sizingSection } from './sizing.js';
-import { resultsSection } from './tables.js';
+import type { Results } from '../results.ts';
+import { ROOT } from '../systems/system.ts';
+import { sizingSection } from './sizing.ts';
+import { resultsSection } from './tables.ts';
 
 export const PAGE = join(ROOT, 'docs/performance.md');
 

@@ -1,10 +1,10 @@
 /** Order Saga's figures, divided by those of another system in the same round. */
-import type { Phase } from '../phase.js';
-import { figure, perRound } from '../results.js';
-import type { Row } from '../results.js';
-import { FEW, MANY, orders, soldOut } from '../systems/catalog.js';
-import type { SystemName } from '../systems/catalog.js';
-import { table } from './markdown.js';
+import type { Phase } from '../phase.ts';
+import { figure, perRound } from '../results.ts';
+import type { Row } from '../results.ts';
+import { FEW, MANY, orders, soldOut } from '../systems/catalog.ts';
+import type { SystemName } from '../systems/catalog.ts';
+import { table } from './markdown.ts';
 
 const PAIRS: readonly (readonly [title: string, ours: SystemName, theirs: SystemName])[] = [
   ['regular ÷ bare regular', 'ours', 'bare'],

@@ -1,10 +1,10 @@
-import { figure, perRound } from '../results.js';
-import type { Row } from '../results.js';
-import { MANY, orders, SIZING, soldOut } from '../systems/catalog.js';
-import type { SystemName } from '../systems/catalog.js';
-import { PARTS } from '../systems/system.js';
-import type { Part } from '../systems/system.js';
-import { number, paragraph, table } from './markdown.js';
+import { figure, perRound } from '../results.ts';
+import type { Row } from '../results.ts';
+import { MANY, orders, SIZING, soldOut } from '../systems/catalog.ts';
+import type { SystemName } from '../systems/catalog.ts';
+import { PARTS } from '../systems/system.ts';
+import type { Part } from '../systems/system.ts';
+import { number, paragraph, table } from './markdown.ts';
 
 const RATES = [10, 100, 1_000];
 

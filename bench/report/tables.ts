@@ -1,8 +1,8 @@
-import { nodeWarning } from '../machine.js';
-import { nameOf } from '../phase.js';
-import type { Phase } from '../phase.js';
-import { figure, perRound } from '../results.js';
-import type { Failure, Results, Row } from '../results.js';
+import { nodeWarning } from '../machine.ts';
+import { nameOf } from '../phase.ts';
+import type { Phase } from '../phase.ts';
+import { figure, perRound } from '../results.ts';
+import type { Failure, Results, Row } from '../results.ts';
 import {
   CONTENDERS,
   DELAYS_MS,
@@ -12,10 +12,10 @@ import {
   REPLAYS,
   shop,
   soldOut,
-} from '../systems/catalog.js';
-import type { SystemName } from '../systems/catalog.js';
-import { number, paragraph, table } from './markdown.js';
-import { ratioTable } from './ratios.js';
+} from '../systems/catalog.ts';
+import type { SystemName } from '../systems/catalog.ts';
+import { number, paragraph, table } from './markdown.ts';
+import { ratioTable } from './ratios.ts';
 
 /** The rows of the tables, and their names. */
 const OURS: readonly (readonly [SystemName, string])[] = [

@@ -1,9 +1,9 @@
 /** The systems of `npm run bench`, and the phases that each of them runs. */
-import type { Phase } from '../phase.js';
-import { SHOP_DELAY_MS } from '../shop.js';
-import { startOurs, startOursOnPostgres } from './ours.js';
-import { startBare, startDbos, startRestate, startSamples } from './peers.js';
-import type { StartSystem } from './system.js';
+import type { Phase } from '../phase.ts';
+import { SHOP_DELAY_MS } from '../shop.ts';
+import { startOurs, startOursOnPostgres } from './ours.ts';
+import { startBare, startDbos, startRestate, startSamples } from './peers.ts';
+import type { StartSystem } from './system.ts';
 
 /** In the order in which they run: systems that a ratio compares are close in time. */
 export const SYSTEM_NAMES = [

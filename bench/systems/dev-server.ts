@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { startTemporal } from '../../src/launcher/temporal/server.js';
-import type { TemporalServer } from '../../src/launcher/temporal/server.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { plainEnvironment, temporalCli } from './system.js';
-import type { SystemContext } from './system.js';
+import { startTemporal } from '../../src/launcher/temporal/server.ts';
+import type { TemporalServer } from '../../src/launcher/temporal/server.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { plainEnvironment, temporalCli } from './system.ts';
+import type { SystemContext } from './system.ts';
 
 /** Starts the Temporal server of `npm start`, with this checkout's settings. */
 export async function startDevServer(context: SystemContext): Promise<TemporalServer> {

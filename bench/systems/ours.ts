@@ -3,17 +3,17 @@ import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError } from 'commander';
-import { openProxy } from '../../test/support/tcp-proxy.js';
-import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.js';
-import { freeStackPorts } from '../../src/launcher/ports.js';
-import { readStack } from '../../src/launcher/stack-file.js';
-import type { ProcessName } from '../../src/launcher/stack-file.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { metricsUrlIn } from '../actions.js';
-import { rowsOf } from '../ledgers.js';
-import { startDevServer } from './dev-server.js';
-import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
-import type { SystemContext, System } from './system.js';
+import { openProxy } from '../../test/support/tcp-proxy.ts';
+import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.ts';
+import { freeStackPorts } from '../../src/launcher/ports.ts';
+import { readStack } from '../../src/launcher/stack-file.ts';
+import type { ProcessName } from '../../src/launcher/stack-file.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { metricsUrlIn } from '../actions.ts';
+import { rowsOf } from '../ledgers.ts';
+import { startDevServer } from './dev-server.ts';
+import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.ts';
+import type { SystemContext, System } from './system.ts';
 
 /** These flags keep the launcher's own memory small. A separate API and worker would inherit them, and run slower. */
 const LAUNCHER_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];
@@ -92,8 +92,8 @@ export async function startOursOnPostgres(
   context: SystemContext,
   settings: Readonly<Record<string, string>>,
 ): Promise<System> {
-  const { startServers } = await import('../../test/e2e/cluster/servers.js');
-  const { createNamespace } = await import('../../test/e2e/cluster/namespace.js');
+  const { startServers } = await import('../../test/e2e/cluster/servers.ts');
+  const { createNamespace } = await import('../../test/e2e/cluster/namespace.ts');
   const servers = await startServers(context.say);
   context.onStop(servers.stop);
   const env = {

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from '@temporalio/client';
-import { seedInventory } from '../../src/launcher/postgres/seed.js';
-import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.js';
-import type { Child } from '../../src/launcher/process/child.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { migrate } from '../../src/platform/postgres/migrate.js';
-import { metricsUrlIn } from '../actions.js';
-import type { Services } from '../services.js';
-import { startDevServer } from './dev-server.js';
-import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.js';
-import type { SystemContext, System } from './system.js';
+import { seedInventory } from '../../src/launcher/postgres/seed.ts';
+import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.ts';
+import type { Child } from '../../src/launcher/process/child.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { migrate } from '../../src/platform/postgres/migrate.ts';
+import { metricsUrlIn } from '../actions.ts';
+import type { Services } from '../services.ts';
+import { startDevServer } from './dev-server.ts';
+import { plainEnvironment, ROOT, startProcess, temporalCli, TOKEN } from './system.ts';
+import type { SystemContext, System } from './system.ts';
 
 /** As the launcher runs them. */
 const SERVICE_NODE = ['--max-semi-space-size=2', '--optimize-for-size'];

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { startChild } from '../../src/launcher/process/child.js';
-import type { Child } from '../../src/launcher/process/child.js';
-import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.js';
-import { processEnvironment } from '../../src/platform/config.js';
-import type { Services } from '../services.js';
+import { startChild } from '../../src/launcher/process/child.ts';
+import type { Child } from '../../src/launcher/process/child.ts';
+import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.ts';
+import { processEnvironment } from '../../src/platform/config.ts';
+import type { Services } from '../services.ts';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -1,8 +1,8 @@
 /** Reserves and releases once per key. The key and the change of stock commit in one transaction. */
 import { isDeepStrictEqual } from 'node:util';
 import type pg from 'pg';
-import { returnStock, takeStock } from './stock.js';
-import type { Item } from './stock.js';
+import { returnStock, takeStock } from './stock.ts';
+import type { Item } from './stock.ts';
 
 export interface Reservation {
   readonly orderId: string;

@@ -2,8 +2,8 @@
 import Fastify from 'fastify';
 import type { FastifyError, FastifyReply } from 'fastify';
 import pg from 'pg';
-import { ledger, release, reserve } from './reservations.js';
-import type { Release, Reservation } from './reservations.js';
+import { ledger, release, reserve } from './reservations.ts';
+import type { Release, Reservation } from './reservations.ts';
 
 interface Keyed<Body> {
   Headers: { 'idempotency-key': string };

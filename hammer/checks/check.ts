@@ -1,14 +1,14 @@
-import type { Journal } from '../journal.js';
-import { DECISION_RULES } from './decisions.js';
-import { factsOf } from './facts.js';
-import { HELD_CALL_RULES } from './held-calls.js';
-import { LEDGER_RULES } from './ledgers.js';
-import { MONEY_RULES } from './money.js';
-import { ORDER_RULES } from './orders.js';
-import { REFUND_RULES } from './refunds.js';
-import { SHOP_STEP_RULES } from './shop-steps.js';
-import type { Violation } from './violation.js';
-import { WEBHOOK_RULES } from './webhooks.js';
+import type { Journal } from '../journal.ts';
+import { DECISION_RULES } from './decisions.ts';
+import { factsOf } from './facts.ts';
+import { HELD_CALL_RULES } from './held-calls.ts';
+import { LEDGER_RULES } from './ledgers.ts';
+import { MONEY_RULES } from './money.ts';
+import { ORDER_RULES } from './orders.ts';
+import { REFUND_RULES } from './refunds.ts';
+import { SHOP_STEP_RULES } from './shop-steps.ts';
+import type { Violation } from './violation.ts';
+import { WEBHOOK_RULES } from './webhooks.ts';
 
 const RULES = [
   ...LEDGER_RULES,

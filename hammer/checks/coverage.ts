@@ -1,12 +1,12 @@
-import type { ClientOrder } from '../clients.js';
-import type { SeenCall } from '../../test/support/downstream.js';
-import { LANES } from '../faults/faults.js';
-import { WORKFLOW_TYPES } from '../faults/workflows.js';
-import { ACTIONS } from '../journal.js';
-import type { Entry, Journal, OrderDocument } from '../journal.js';
-import type { Stripe } from '../stripe.js';
-import { ENDS, factsOf, isOfRefund, isDashboardRefund, MONEY_KEPT } from './facts.js';
-import { missingStepCoverage } from './shop-steps.js';
+import type { ClientOrder } from '../clients.ts';
+import type { SeenCall } from '../../test/support/downstream.ts';
+import { LANES } from '../faults/faults.ts';
+import { WORKFLOW_TYPES } from '../faults/workflows.ts';
+import { ACTIONS } from '../journal.ts';
+import type { Entry, Journal, OrderDocument } from '../journal.ts';
+import type { Stripe } from '../stripe.ts';
+import { ENDS, factsOf, isOfRefund, isDashboardRefund, MONEY_KEPT } from './facts.ts';
+import { missingStepCoverage } from './shop-steps.ts';
 
 /** The share of plain orders that must be confirmed. With fewer, the run tests too little. */
 const LEAST_CONFIRMED = 0.6;

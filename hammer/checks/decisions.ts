@@ -1,8 +1,8 @@
 /** Whether each order was decided rightly, in a run with the shop's own steps. */
-import type { OrderDocument, ReviewEntry } from '../journal.js';
-import type { Facts } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+import type { OrderDocument, ReviewEntry } from '../journal.ts';
+import type { Facts } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 /** A fault can hit a call before its start is journalled, and its timeouts outlast its end. */
 const FAULT_MARGIN_MS = 10_000;

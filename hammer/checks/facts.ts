@@ -1,4 +1,4 @@
-import type { StepLine } from '../../test/support/shop-services.js';
+import type { StepLine } from '../../test/support/shop-services.ts';
 import type {
   AuditRun,
   DueEntry,
@@ -16,8 +16,8 @@ import type {
   ReviewEntry,
   Stock,
   Timed,
-} from '../journal.js';
-import type { ReplayFailure } from '../../test/support/replay-server.js';
+} from '../journal.ts';
+import type { ReplayFailure } from '../../test/support/replay-server.ts';
 
 /** The key prefix of a refund that was made directly at the provider. */
 export const OUTSIDE = 'outside:';

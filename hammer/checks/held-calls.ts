@@ -1,10 +1,10 @@
 /** Judges stopped and held calls by the provider's ledger and by what the operators have seen and sent. */
-import type { PaymentLine } from '../journal.js';
-import { byHandKeyOf, groupBy, isDashboardRefund, isOfRefund } from './facts.js';
-import { paidOutsideOf, totalOf } from './facts.js';
-import type { Facts } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+import type { PaymentLine } from '../journal.ts';
+import { byHandKeyOf, groupBy, isDashboardRefund, isOfRefund } from './facts.ts';
+import { paidOutsideOf, totalOf } from './facts.ts';
+import type { Facts } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 /** An attempt has a timeout of one second, and a first one relies on its request's read of the payment for three. */
 export const IN_FLIGHT_MS = 4_000;

@@ -1,7 +1,7 @@
-import type { InventoryLine } from '../journal.js';
-import { groupBy, isOfRefund, isDashboardRefund, sum } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+import type { InventoryLine } from '../journal.ts';
+import { groupBy, isOfRefund, isDashboardRefund, sum } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 /**
  * The product abandons a compensation early if its next attempt would be too late, and a service

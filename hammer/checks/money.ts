@@ -1,4 +1,4 @@
-import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.js';
+import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.ts';
 import {
   byHandKeyOf,
   groupBy,
@@ -7,10 +7,10 @@ import {
   isResolved,
   paidOutsideOf,
   sum,
-} from './facts.js';
-import type { Facts } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+} from './facts.ts';
+import type { Facts } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 /** What the provider's own records say about an order's money. */
 export interface ProviderMoney {

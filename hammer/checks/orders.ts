@@ -1,7 +1,7 @@
-import type { Invoke, OrderDocument } from '../journal.js';
-import { bytesOf, collect, endOf, orderIdOf, ownerOf, parsed, problemOf } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+import type { Invoke, OrderDocument } from '../journal.ts';
+import { bytesOf, collect, endOf, orderIdOf, ownerOf, parsed, problemOf } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 /** What must hold for the responses and documents that clients saw. */
 export const ORDER_RULES: readonly Rule[] = [

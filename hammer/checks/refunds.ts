@@ -1,4 +1,4 @@
-import type { ResponseEntry, RefundDocument, Units } from '../journal.js';
+import type { ResponseEntry, RefundDocument, Units } from '../journal.ts';
 import {
   bytesOf,
   groupBy,
@@ -10,10 +10,10 @@ import {
   refundIdOf,
   sum,
   totalOf,
-} from './facts.js';
-import type { Facts, Request } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+} from './facts.ts';
+import type { Facts, Request } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 /** What must hold for the refunds of confirmed orders. */
 export const REFUND_RULES: readonly Rule[] = [

@@ -1,9 +1,9 @@
-import { REVIEW_EVENTS } from '../journal.js';
-import type { StepLine } from '../../test/support/shop-services.js';
-import type { Journal } from '../journal.js';
-import { factsOf, groupBy } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+import { REVIEW_EVENTS } from '../journal.ts';
+import type { StepLine } from '../../test/support/shop-services.ts';
+import type { Journal } from '../journal.ts';
+import { factsOf, groupBy } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 const STEPS = ['points', 'label'];
 

@@ -1,4 +1,4 @@
-import type { Facts } from './facts.js';
+import type { Facts } from './facts.ts';
 
 /** What the checker verifies. Reports and mutants.md use these names. */
 export type Invariant =

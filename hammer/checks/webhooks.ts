@@ -1,7 +1,7 @@
-import type { OrderDocument, ReceivedEvent, RefundDocument } from '../journal.js';
-import { collect, groupBy, hasFailedLate, MONEY_KEPT } from './facts.js';
-import { broken } from './violation.js';
-import type { Rule } from './violation.js';
+import type { OrderDocument, ReceivedEvent, RefundDocument } from '../journal.ts';
+import { collect, groupBy, hasFailedLate, MONEY_KEPT } from './facts.ts';
+import { broken } from './violation.ts';
+import type { Rule } from './violation.ts';
 
 export const FINAL_EVENT = /^(order\.(confirmed|cancelled)|refund\.(succeeded|failed))$/;
 

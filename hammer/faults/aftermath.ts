@@ -1,8 +1,8 @@
 /** What happens at Stripe after an order has ended: refunds in the Dashboard, disputes, and refunds that fail late. */
-import { OUTSIDE } from '../checks/facts.js';
-import type { Account } from '../../test/support/fake-stripe/account.js';
-import type { DisputeStatus } from '../../test/support/fake-stripe/disputes.js';
-import type { Random } from '../../test/support/random.js';
+import { OUTSIDE } from '../checks/facts.ts';
+import type { Account } from '../../test/support/fake-stripe/account.ts';
+import type { DisputeStatus } from '../../test/support/fake-stripe/disputes.ts';
+import type { Random } from '../../test/support/random.ts';
 
 /** No status recurs, so each one must send an event of its own. */
 const NEXT_STATUSES: Partial<Record<DisputeStatus, readonly [DisputeStatus, ...DisputeStatus[]]>> =

@@ -1,9 +1,9 @@
 import type { Client } from '@temporalio/client';
-import type { Clients } from '../clients.js';
-import type { FaultControl } from '../../test/support/downstream.js';
-import type { Action } from '../journal.js';
-import type { Product } from '../product.js';
-import type { Random } from '../../test/support/random.js';
+import type { Clients } from '../clients.ts';
+import type { FaultControl } from '../../test/support/downstream.ts';
+import type { Action } from '../journal.ts';
+import type { Product } from '../product.ts';
+import type { Random } from '../../test/support/random.ts';
 
 /** Everything that a fault can act on. */
 export interface FaultContext {

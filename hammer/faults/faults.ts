@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Operation, SeenCall, ServiceFault } from '../../test/support/downstream.js';
-import { readOrder } from '../refund-operator.js';
-import type { LinkName, Role } from '../product.js';
-import { tryUntil } from '../../test/support/until.js';
-import type { FaultContext, PlannedFault } from './fault.js';
-import { REFUND_FAULTS } from './refund-faults.js';
-import type { Disturbance } from '../../test/support/tcp-proxy.js';
-import { deleteWorkflow } from '../../test/support/delete-workflow.js';
-import { hasLostTask, resetWorkflow, workflowOf } from './workflows.js';
+import type { Operation, SeenCall, ServiceFault } from '../../test/support/downstream.ts';
+import { readOrder } from '../refund-operator.ts';
+import type { LinkName, Role } from '../product.ts';
+import { tryUntil } from '../../test/support/until.ts';
+import type { FaultContext, PlannedFault } from './fault.ts';
+import { REFUND_FAULTS } from './refund-faults.ts';
+import type { Disturbance } from '../../test/support/tcp-proxy.ts';
+import { deleteWorkflow } from '../../test/support/delete-workflow.ts';
+import { hasLostTask, resetWorkflow, workflowOf } from './workflows.ts';
 
 export type LaneName = keyof typeof LANES;
 

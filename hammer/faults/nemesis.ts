@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Recorder } from '../journal.js';
-import { createRandom } from '../../test/support/random.js';
-import type { Random } from '../../test/support/random.js';
-import { tryUntil } from '../../test/support/until.js';
-import type { FaultContext, PlannedFault } from './fault.js';
-import { LANES } from './faults.js';
-import type { LaneName } from './faults.js';
+import type { Recorder } from '../journal.ts';
+import { createRandom } from '../../test/support/random.ts';
+import type { Random } from '../../test/support/random.ts';
+import { tryUntil } from '../../test/support/until.ts';
+import type { FaultContext, PlannedFault } from './fault.ts';
+import { LANES } from './faults.ts';
+import type { LaneName } from './faults.ts';
 
 /** With several orders per second, one is in flight much sooner. */
 const MID_ORDER_TIMEOUT_MS = 3_000;

@@ -1,15 +1,15 @@
 /** Faults for the workflows of refunds and webhook deliveries. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { WorkflowHandle } from '@temporalio/client';
-import type { FaultControl, Operation, ServiceFault } from '../../test/support/downstream.js';
-import { sum } from '../checks/facts.js';
-import { IN_FLIGHT_MS } from '../checks/held-calls.js';
-import type { ClientOrder } from '../clients.js';
-import type { RefundKey } from '../refund-clients.js';
-import { readRefunds } from '../refund-operator.js';
-import { tryUntil, until } from '../../test/support/until.js';
-import type { FaultContext, PlannedFault } from './fault.js';
-import { resetWorkflow } from './workflows.js';
+import type { FaultControl, Operation, ServiceFault } from '../../test/support/downstream.ts';
+import { sum } from '../checks/facts.ts';
+import { IN_FLIGHT_MS } from '../checks/held-calls.ts';
+import type { ClientOrder } from '../clients.ts';
+import type { RefundKey } from '../refund-clients.ts';
+import { readRefunds } from '../refund-operator.ts';
+import { tryUntil, until } from '../../test/support/until.ts';
+import type { FaultContext, PlannedFault } from './fault.ts';
+import { resetWorkflow } from './workflows.ts';
 
 /** Covers the outages of a worker or a service that other lanes cause. */
 const TIMEOUT_MS = 20_000;

@@ -1,16 +1,16 @@
 /** Keeps some steps in review, and lets staff, a bank or the customer act on their orders meanwhile. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OUTSIDE } from '../checks/facts.js';
-import type { Clients } from '../clients.js';
-import { AS_WORKER } from '../../test/support/downstream.js';
-import { send } from '../../test/support/send.js';
-import { REVIEW_EVENTS } from '../journal.js';
-import type { OrderDocument, Recorder, ReviewEvent } from '../journal.js';
-import { readOrder } from '../refund-operator.js';
-import type { Product } from '../product.js';
-import { createRandom } from '../../test/support/random.js';
-import type { Behavior, ShopCall } from '../../test/support/shop-services.js';
-import { tryUntil } from '../../test/support/until.js';
+import { OUTSIDE } from '../checks/facts.ts';
+import type { Clients } from '../clients.ts';
+import { AS_WORKER } from '../../test/support/downstream.ts';
+import { send } from '../../test/support/send.ts';
+import { REVIEW_EVENTS } from '../journal.ts';
+import type { OrderDocument, Recorder, ReviewEvent } from '../journal.ts';
+import { readOrder } from '../refund-operator.ts';
+import type { Product } from '../product.ts';
+import { createRandom } from '../../test/support/random.ts';
+import type { Behavior, ShopCall } from '../../test/support/shop-services.ts';
+import { tryUntil } from '../../test/support/until.ts';
 
 /** Of the calls of a step. */
 const SHARE_IN_REVIEW = 0.125;

@@ -1,5 +1,5 @@
-import { createRandom } from '../../test/support/random.js';
-import type { Behavior, ShopCall } from '../../test/support/shop-services.js';
+import { createRandom } from '../../test/support/random.ts';
+import type { Behavior, ShopCall } from '../../test/support/shop-services.ts';
 
 /** Longer than the step deadline, and than the time after which a compensation is stuck. */
 const OUTAGE_MS = 8_000;

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import type { Recorder } from '../journal.js';
-import type { Random } from '../../test/support/random.js';
-import { tryUntil, until } from '../../test/support/until.js';
+import type { Recorder } from '../journal.ts';
+import type { Random } from '../../test/support/random.ts';
+import { tryUntil, until } from '../../test/support/until.ts';
 
 /** `EVENT_TYPE_WORKFLOW_TASK_COMPLETED` in Temporal's API. */
 const WORKFLOW_TASK_COMPLETED = 7;

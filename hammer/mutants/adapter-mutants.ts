@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const judge = (name: string, grep: string): Tests => ({
   files: [`test/services/stripe/${name}.test.ts`],

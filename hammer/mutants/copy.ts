@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Mutant } from './mutant.js';
+import type { Mutant } from './mutant.ts';
 
 const execute = promisify(execFile);
 

@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const CHECK = 'src/orders/mirror/commit-check.ts';
 const START_OVER = 'src/saga/workflow/start-over.ts';

@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const FACTS = 'src/domain/money-facts.ts';
 const DUES = 'src/domain/held-resolves.ts';

@@ -1,12 +1,12 @@
-import { ADAPTER_MUTANTS } from './adapter-mutants.js';
-import { DECISION_MUTANTS } from './decision-mutants.js';
-import type { Mutant } from './mutant.js';
-import { OPERATOR_MUTANTS } from './operator-mutants.js';
-import { HELD_CALL_MUTANTS } from './held-call-mutants.js';
-import { OUTDATED_RUN_MUTANTS } from './outdated-run-mutants.js';
-import { RECORD_MUTANTS } from './record-mutants.js';
-import { REFUND_MUTANTS } from './refund-mutants.js';
-import { SAGA_MUTANTS } from './saga-mutants.js';
+import { ADAPTER_MUTANTS } from './adapter-mutants.ts';
+import { DECISION_MUTANTS } from './decision-mutants.ts';
+import type { Mutant } from './mutant.ts';
+import { OPERATOR_MUTANTS } from './operator-mutants.ts';
+import { HELD_CALL_MUTANTS } from './held-call-mutants.ts';
+import { OUTDATED_RUN_MUTANTS } from './outdated-run-mutants.ts';
+import { RECORD_MUTANTS } from './record-mutants.ts';
+import { REFUND_MUTANTS } from './refund-mutants.ts';
+import { SAGA_MUTANTS } from './saga-mutants.ts';
 
 /** The mistakes that the design must exclude. None of their code is in the product. */
 export const MUTANTS: readonly Mutant[] = [

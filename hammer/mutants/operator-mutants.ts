@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const LEASES: Tests = { files: ['test/saga/call-leases.test.ts'] };
 const CANCELS: Tests = { files: ['test/saga/cancelled-attempt.test.ts'] };

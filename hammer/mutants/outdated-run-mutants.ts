@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const RULE = 'src/saga/client/recovery/next-action.ts';
 const RUNS = 'src/saga/client/temporal/runs.ts';

@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const events = (grep: string): Tests => ({ files: ['test/webhooks/events.test.ts'], grep });
 

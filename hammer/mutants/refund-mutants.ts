@@ -1,4 +1,4 @@
-import type { TestMutant, Tests } from './mutant.js';
+import type { TestMutant, Tests } from './mutant.ts';
 
 const GUARDS: Tests = { files: ['test/orders/refund-guards.test.ts'] };
 const workflow = (grep: string): Tests => ({ files: ['test/workflows/refund.test.ts'], grep });

@@ -1,5 +1,5 @@
 /** The text of hammer/mutants.md. */
-import type { Mutant } from './mutant.js';
+import type { Mutant } from './mutant.ts';
 
 const HEADING = `# Mutants
 

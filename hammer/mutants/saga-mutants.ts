@@ -1,4 +1,4 @@
-import type { Mutant } from './mutant.js';
+import type { Mutant } from './mutant.ts';
 
 /** Mistakes in the idempotency layer and in the saga up to its decision. */
 export const SAGA_MUTANTS: readonly Mutant[] = [

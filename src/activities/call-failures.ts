@@ -1,13 +1,13 @@
 /** The failures that a service's response can become, and their messages. */
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { FAILURES } from '../domain/failures.js';
-import { formatMoney } from '../domain/money.js';
-import { partialCaptureIn } from '../domain/partial-capture.js';
-import { factsOf, summaryOf } from '../platform/downstream/meaning.js';
-import type { Facts } from '../platform/downstream/meaning.js';
-import type { ServiceResponse } from '../platform/downstream/response.js';
-import type { StepAttempt } from '../saga/model/index.js';
+import { FAILURES } from '../domain/failures.ts';
+import { formatMoney } from '../domain/money.ts';
+import { partialCaptureIn } from '../domain/partial-capture.ts';
+import { factsOf, summaryOf } from '../platform/downstream/meaning.ts';
+import type { Facts } from '../platform/downstream/meaning.ts';
+import type { ServiceResponse } from '../platform/downstream/response.ts';
+import type { StepAttempt } from '../saga/model/index.ts';
 
 /** A call waits for this share of the time for which it has been failing, so a short fault delays it little. */
 const BACKOFF_SHARE = 0.25;

@@ -1,16 +1,16 @@
 /** Calls the services in `ORDER_CHECKS` and `ORDER_STEPS`. */
 import { log } from '@temporalio/activity';
-import { ORDER_REJECTED, plannedNameOf, SHOP_SETTINGS } from '../domain/added-steps.js';
-import type { ShopStepKind } from '../domain/added-steps.js';
-import { FAILURES } from '../domain/failures.js';
-import type { Order } from '../domain/order.js';
-import { SHOP_FIELD_FLAWS } from '../platform/downstream/details.js';
-import type { Body } from '../platform/downstream/response.js';
-import type { ShopService, ShopServices } from '../platform/downstream/shop-services.js';
-import { flawOfVerdict } from '../platform/downstream/verdict.js';
-import type { StepAttempt, StepRecord } from '../saga/model/index.js';
-import { postCompensation, postStep } from './downstream.js';
-import type { Keyed } from './downstream.js';
+import { ORDER_REJECTED, plannedNameOf, SHOP_SETTINGS } from '../domain/added-steps.ts';
+import type { ShopStepKind } from '../domain/added-steps.ts';
+import { FAILURES } from '../domain/failures.ts';
+import type { Order } from '../domain/order.ts';
+import { SHOP_FIELD_FLAWS } from '../platform/downstream/details.ts';
+import type { Body } from '../platform/downstream/response.ts';
+import type { ShopService, ShopServices } from '../platform/downstream/shop-services.ts';
+import { flawOfVerdict } from '../platform/downstream/verdict.ts';
+import type { StepAttempt, StepRecord } from '../saga/model/index.ts';
+import { postCompensation, postStep } from './downstream.ts';
+import type { Keyed } from './downstream.ts';
 
 export type ShopCall = Keyed & { readonly name: string };
 

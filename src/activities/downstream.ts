@@ -1,14 +1,14 @@
 /** Calls a downstream service, and turns its response into a result or a failure: rejected, or unknown and retried. */
 import { log } from '@temporalio/activity';
-import { FAILURES } from '../domain/failures.js';
-import { subjectsOf } from '../pacing/limit-scope.js';
-import { callAtPace } from '../pacing/paced-call.js';
-import type { PacedService } from '../pacing/paced-call.js';
-import type { PacedCall } from '../pacing/streaks.js';
-import type { Service } from '../platform/config.js';
-import { callService } from '../platform/downstream/client.js';
-import { flawOfValue } from '../platform/downstream/details.js';
-import type { FlawOf } from '../platform/downstream/details.js';
+import { FAILURES } from '../domain/failures.ts';
+import { subjectsOf } from '../pacing/limit-scope.ts';
+import { callAtPace } from '../pacing/paced-call.ts';
+import type { PacedService } from '../pacing/paced-call.ts';
+import type { PacedCall } from '../pacing/streaks.ts';
+import type { Service } from '../platform/config.ts';
+import { callService } from '../platform/downstream/client.ts';
+import { flawOfValue } from '../platform/downstream/details.ts';
+import type { FlawOf } from '../platform/downstream/details.ts';
 import {
   CONTRACT_FIELDS,
   contradictionIn,
@@ -19,15 +19,15 @@ import {
   isVoided,
   outcomeOf,
   rejectionOf,
-} from '../platform/downstream/meaning.js';
-import type { Facts } from '../platform/downstream/meaning.js';
-import type { Body, ServiceResponse } from '../platform/downstream/response.js';
-import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.js';
-import { pending } from '../saga/model/index.js';
-import type { Pending, StepAttempt } from '../saga/model/index.js';
-import { reasonOf } from '../util/reason-of.js';
-import { describe, rejected, unexpected, unknownOutcome } from './call-failures.js';
-import type { NamedCall, TimedResponse } from './call-failures.js';
+} from '../platform/downstream/meaning.ts';
+import type { Facts } from '../platform/downstream/meaning.ts';
+import type { Body, ServiceResponse } from '../platform/downstream/response.ts';
+import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing.ts';
+import { pending } from '../saga/model/index.ts';
+import type { Pending, StepAttempt } from '../saga/model/index.ts';
+import { reasonOf } from '../util/reason-of.ts';
+import { describe, rejected, unexpected, unknownOutcome } from './call-failures.ts';
+import type { NamedCall, TimedResponse } from './call-failures.ts';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
 export interface Keyed {

@@ -1,8 +1,8 @@
-import type { PacingOptions } from '../pacing/throttle.js';
-import type { Service } from '../platform/config.js';
-import type { shopStepActivities } from './checks-and-steps.js';
-import { inventoryActivities } from './inventory.js';
-import { paymentActivities } from './payment.js';
+import type { PacingOptions } from '../pacing/throttle.ts';
+import type { Service } from '../platform/config.ts';
+import type { shopStepActivities } from './checks-and-steps.ts';
+import { inventoryActivities } from './inventory.ts';
+import { paymentActivities } from './payment.ts';
 
 export type Activities = ReturnType<typeof createActivities> &
   ReturnType<typeof shopStepActivities>;

@@ -1,9 +1,9 @@
-import { FAILURES } from '../domain/failures.js';
-import type { Order } from '../domain/order.js';
-import type { Service } from '../platform/config.js';
-import type { StepAttempt } from '../saga/model/index.js';
-import { postCompensation, postStep } from './downstream.js';
-import type { Keyed } from './downstream.js';
+import { FAILURES } from '../domain/failures.ts';
+import type { Order } from '../domain/order.ts';
+import type { Service } from '../platform/config.ts';
+import type { StepAttempt } from '../saga/model/index.ts';
+import { postCompensation, postStep } from './downstream.ts';
+import type { Keyed } from './downstream.ts';
 
 export type Charge = Keyed & Omit<Order, 'tenant' | 'items'>;
 export type ChargeRef = Keyed & { readonly chargeKey: string };

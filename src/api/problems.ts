@@ -1,10 +1,10 @@
-import { isOrderId } from '../domain/order-id.js';
-import { REFUND_FAILED } from '../orders/refund-responses.js';
-import { OUTCOME_PROBLEMS } from '../orders/responses.js';
-import { Problem } from '../platform/http/problem.js';
-import type { ProblemType } from '../platform/http/problem.js';
-import { problemTypes, PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
-import type { StartProblem } from '../saga/fastify/index.js';
+import { isOrderId } from '../domain/order-id.ts';
+import { REFUND_FAILED } from '../orders/refund-responses.ts';
+import { OUTCOME_PROBLEMS } from '../orders/responses.ts';
+import { Problem } from '../platform/http/problem.ts';
+import type { ProblemType } from '../platform/http/problem.ts';
+import { problemTypes, PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.ts';
+import type { StartProblem } from '../saga/fastify/index.ts';
 
 export const invalid = (detail: string): Problem =>
   new Problem(PROTOCOL_PROBLEMS['validation-failed'], { detail });

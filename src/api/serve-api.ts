@@ -1,19 +1,19 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { createClientStore } from '../platform/client-store.js';
-import { ConfigError, processEnvironment, required } from '../platform/config.js';
-import type { Config } from '../platform/config.js';
-import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
-import type { MetricsSource } from '../platform/metrics/route.js';
-import { connectionName } from '../platform/postgres/older-processes.js';
-import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
-import { currentUrl } from '../platform/postgres/url-files.js';
-import { driverUrl } from '../platform/postgres/url.js';
-import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
-import { keepRegistering } from '../platform/temporal/search-attributes.js';
-import { listenForOutcomes } from '../saga/postgres/index.js';
-import { buildApp } from './app.js';
+import { createClientStore } from '../platform/client-store.ts';
+import { ConfigError, processEnvironment, required } from '../platform/config.ts';
+import type { Config } from '../platform/config.ts';
+import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.ts';
+import type { MetricsSource } from '../platform/metrics/route.ts';
+import { connectionName } from '../platform/postgres/older-processes.ts';
+import { createPool, isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.ts';
+import { currentUrl } from '../platform/postgres/url-files.ts';
+import { driverUrl } from '../platform/postgres/url.ts';
+import { connectTemporal, temporalConfig } from '../platform/temporal/connect.ts';
+import { keepRegistering } from '../platform/temporal/search-attributes.ts';
+import { listenForOutcomes } from '../saga/postgres/index.ts';
+import { buildApp } from './app.ts';
 
 /** A request holds a connection for two short statements, and never while it waits for an order. */
 const POOL_SIZE = 20;

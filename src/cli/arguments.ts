@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.js';
-import type { OrderItem } from '../domain/order.js';
-import { parseIdempotencyKey } from '../saga/model/index.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../domain/limits.ts';
+import type { OrderItem } from '../domain/order.ts';
+import { parseIdempotencyKey } from '../saga/model/index.ts';
 
 /** Accepts only digits, so `1e3` and `0x10` are errors. */
 export function integer(min: number, max: number, hint = ''): (value: string) => number {

@@ -1,11 +1,11 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { ConfigError, parseConfig } from '../platform/config.js';
-import type { Config, Environment, Names } from '../platform/config.js';
-import { idempotencyKey, integer } from './arguments.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
-import type { Terminal } from './terminal.js';
+import { ConfigError, parseConfig } from '../platform/config.ts';
+import type { Config, Environment, Names } from '../platform/config.ts';
+import { idempotencyKey, integer } from './arguments.ts';
+import { CommandFailure, EXIT } from './exit-codes.ts';
+import type { ExitCode } from './exit-codes.ts';
+import type { Terminal } from './terminal.ts';
 
 export interface Context {
   readonly env: Environment;

@@ -1,11 +1,11 @@
-import { isFromFile, parseConfig } from '../platform/config.js';
-import type { Config, Credential, Environment, Names } from '../platform/config.js';
-import { fileFormOf, isSecret } from '../platform/secret-files.js';
-import { childEnvironment } from '../launcher/environment.js';
-import { readVariables } from '../platform/variables.js';
-import { findStack } from '../launcher/stack-file.js';
-import { usageError } from './exit-codes.js';
-import { USES } from './used-settings.js';
+import { isFromFile, parseConfig } from '../platform/config.ts';
+import type { Config, Credential, Environment, Names } from '../platform/config.ts';
+import { fileFormOf, isSecret } from '../platform/secret-files.ts';
+import { childEnvironment } from '../launcher/environment.ts';
+import { readVariables } from '../platform/variables.ts';
+import { findStack } from '../launcher/stack-file.ts';
+import { usageError } from './exit-codes.ts';
+import { USES } from './used-settings.ts';
 
 /** The servers that a command works on. */
 export interface Deployment {

@@ -1,4 +1,4 @@
 /** Process: `order-saga`. */
-import { runCli } from './process.js';
+import { runCli } from './process.ts';
 
 await runCli(process.argv.slice(2));

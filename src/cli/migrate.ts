@@ -1,20 +1,20 @@
-import { ConfigError } from '../platform/config.js';
-import type { Config, Environment } from '../platform/config.js';
-import { migrate as migrateDatabase } from '../platform/postgres/migrate.js';
-import { currentUrl } from '../platform/postgres/url-files.js';
-import { urlWarnings } from '../platform/postgres/url.js';
-import { connectTemporal, temporalConfig } from '../platform/temporal/connect.js';
+import { ConfigError } from '../platform/config.ts';
+import type { Config, Environment } from '../platform/config.ts';
+import { migrate as migrateDatabase } from '../platform/postgres/migrate.ts';
+import { currentUrl } from '../platform/postgres/url-files.ts';
+import { urlWarnings } from '../platform/postgres/url.ts';
+import { connectTemporal, temporalConfig } from '../platform/temporal/connect.ts';
 import {
   registerCommand,
   registerSearchAttributes,
   SEARCH_ATTRIBUTES,
-} from '../platform/temporal/search-attributes.js';
-import { reasonOf } from '../util/reason-of.js';
-import { standaloneConfig } from './command.js';
-import type { Context } from './command.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
-import { USES } from './used-settings.js';
+} from '../platform/temporal/search-attributes.ts';
+import { reasonOf } from '../util/reason-of.ts';
+import { standaloneConfig } from './command.ts';
+import type { Context } from './command.ts';
+import { CommandFailure, EXIT } from './exit-codes.ts';
+import type { ExitCode } from './exit-codes.ts';
+import { USES } from './used-settings.ts';
 
 /**
  * `migrate`: migrates each configured database, and registers the search attributes if Temporal is configured.

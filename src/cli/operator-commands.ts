@@ -1,23 +1,23 @@
 import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
-import { BEFORE_RESOLVE } from '../client/advice.js';
-import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.js';
-import type { StepName } from '../workflows/order-saga.js';
-import { addAuditCommand } from './audit/command.js';
-import { withJson } from './command.js';
-import type { Run } from './command.js';
-import { EXIT_CODES_HELP } from './exit-codes.js';
-import type { ExplainOptions } from './explain/explain.js';
-import { retry, retryOrResolve } from './orders/ops.js';
-import type { RetryOptions } from './orders/ops.js';
+import { BEFORE_RESOLVE } from '../client/advice.ts';
+import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.ts';
+import type { StepName } from '../workflows/order-saga.ts';
+import { addAuditCommand } from './audit/command.ts';
+import { withJson } from './command.ts';
+import type { Run } from './command.ts';
+import { EXIT_CODES_HELP } from './exit-codes.ts';
+import type { ExplainOptions } from './explain/explain.ts';
+import { retry, retryOrResolve } from './orders/ops.ts';
+import type { RetryOptions } from './orders/ops.ts';
 import {
   addStuckRefundCommands,
   liftHoldOption,
   paidOutsideOption,
-} from './orders/refund-commands.js';
-import type { OperatorAction } from './orders/shop.js';
-import { stepParser } from './step-argument.js';
-import { addStockCommands } from './stock/command.js';
+} from './orders/refund-commands.ts';
+import type { OperatorAction } from './orders/shop.ts';
+import { stepParser } from './step-argument.ts';
+import { addStockCommands } from './stock/command.ts';
 
 const parseStep = stepParser(STEPS_WITH_COMPENSATION);
 
@@ -47,7 +47,7 @@ ${EXIT_CODES_HELP}`,
     )
     .action((orderOrKey: string, options: ExplainOptions) =>
       run(options, async (context) =>
-        (await import('./explain/explain.js')).explain(context, orderOrKey, options),
+        (await import('./explain/explain.ts')).explain(context, orderOrKey, options),
       ),
     );
 
@@ -71,7 +71,7 @@ ${EXIT_CODES_HELP}`,
     )
     .action((options: object) =>
       run(options, async (context) =>
-        (await import('./doctor/doctor.js')).doctor(context, envFileWarnings()),
+        (await import('./doctor/doctor.ts')).doctor(context, envFileWarnings()),
       ),
     );
 

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { outputStats } from '../platform/standard-output.js';
-import { processEnvironment } from '../platform/config.js';
-import type { Environment } from '../platform/config.js';
-import { allowSlowHandshakes } from '../platform/handshake.js';
-import { EXIT } from './exit-codes.js';
-import { runCommandLine } from './run.js';
-import type { Streams } from './terminal.js';
+import { outputStats } from '../platform/standard-output.ts';
+import { processEnvironment } from '../platform/config.ts';
+import type { Environment } from '../platform/config.ts';
+import { allowSlowHandshakes } from '../platform/handshake.ts';
+import { EXIT } from './exit-codes.ts';
+import { runCommandLine } from './run.ts';
+import type { Streams } from './terminal.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 

@@ -1,20 +1,20 @@
 import { Command, Option } from 'commander';
-import { VERSION } from '../platform/version.js';
-import { ALL_STEPS } from '../workflows/order-saga.js';
-import { collectItems, collectMetadata, minorUnits } from './arguments.js';
-import { operatorOption, withJson, withKey } from './command.js';
-import type { Runners } from './command.js';
-import { addEnvFileOption } from './env-file/option.js';
-import { EXIT_CODES_HELP } from './exit-codes.js';
-import { addOperatorCommands } from './operator-commands.js';
-import { addListCommands } from './orders/list-commands.js';
-import { cancel, status, watch } from './orders/orders.js';
-import type { CancelOptions, ListOptions } from './orders/orders.js';
-import { addRefundCommands } from './orders/refund-commands.js';
-import { submit } from './orders/submit.js';
-import type { Submission } from './orders/submit.js';
-import { addStandaloneCommands } from './standalone-commands.js';
-import { stepParser } from './step-argument.js';
+import { VERSION } from '../platform/version.ts';
+import { ALL_STEPS } from '../workflows/order-saga.ts';
+import { collectItems, collectMetadata, minorUnits } from './arguments.ts';
+import { operatorOption, withJson, withKey } from './command.ts';
+import type { Runners } from './command.ts';
+import { addEnvFileOption } from './env-file/option.ts';
+import { EXIT_CODES_HELP } from './exit-codes.ts';
+import { addOperatorCommands } from './operator-commands.ts';
+import { addListCommands } from './orders/list-commands.ts';
+import { cancel, status, watch } from './orders/orders.ts';
+import type { CancelOptions, ListOptions } from './orders/orders.ts';
+import { addRefundCommands } from './orders/refund-commands.ts';
+import { submit } from './orders/submit.ts';
+import type { Submission } from './orders/submit.ts';
+import { addStandaloneCommands } from './standalone-commands.ts';
+import { stepParser } from './step-argument.ts';
 
 const SERVERS_HELP = `
 Set ORDER_SAGA_URL to the API's address, ORDER_SAGA_TOKEN to a tenant token, and for operator commands

@@ -1,6 +1,6 @@
-import { isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.js';
-import { reasonOf } from '../util/reason-of.js';
-import { CommandFailure, EXIT } from './exit-codes.js';
+import { isDatabaseUnavailable, isNotMigrated } from '../platform/postgres/pool.ts';
+import { reasonOf } from '../util/reason-of.ts';
+import { CommandFailure, EXIT } from './exit-codes.ts';
 
 /** Turns a failed read into a failure that names the server. */
 export async function readFrom<T>(source: string, reading: Promise<T>): Promise<T> {

@@ -1,12 +1,12 @@
 import { CommanderError } from 'commander';
 import type { Command } from 'commander';
-import { ConfigError } from '../platform/config.js';
-import type { Context, Run } from './command.js';
-import { CommandFailure, EXIT, usageError } from './exit-codes.js';
-import type { ExitCode } from './exit-codes.js';
-import { createProgram } from './program.js';
-import { createTerminal } from './terminal.js';
-import type { Streams, Terminal } from './terminal.js';
+import { ConfigError } from '../platform/config.ts';
+import type { Context, Run } from './command.ts';
+import { CommandFailure, EXIT, usageError } from './exit-codes.ts';
+import type { ExitCode } from './exit-codes.ts';
+import { createProgram } from './program.ts';
+import { createTerminal } from './terminal.ts';
+import type { Streams, Terminal } from './terminal.ts';
 
 /** The parts of a process that a command line uses. */
 export interface Host extends Streams, Omit<Context, 'terminal'> {

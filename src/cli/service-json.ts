@@ -1,7 +1,7 @@
-import { callService } from '../platform/downstream/client.js';
-import type { ServiceCall } from '../platform/downstream/client.js';
-import { summaryOf } from '../platform/downstream/meaning.js';
-import type { Service } from '../platform/downstream/service.js';
+import { callService } from '../platform/downstream/client.ts';
+import type { ServiceCall } from '../platform/downstream/client.ts';
+import { summaryOf } from '../platform/downstream/meaning.ts';
+import type { Service } from '../platform/downstream/service.ts';
 
 /** Generous, because a user would rather wait than run the command again. */
 export const CALL_TIMEOUT_MS = 10_000;

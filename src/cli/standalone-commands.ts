@@ -1,15 +1,15 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
-import { PROCESS_SCRIPTS, scriptUrl } from '../launcher/entry-points.js';
-import type { AppProcess } from '../launcher/launch-options.js';
-import { seconds } from './arguments.js';
-import { addClientsCommand } from './clients/command.js';
-import { withJson } from './command.js';
-import type { Run } from './command.js';
-import { addConformanceCommand } from './conformance/command.js';
-import type { DemoOptions } from './demo/demo.js';
-import { EXIT } from './exit-codes.js';
-import type { StripeCheckOptions } from './stripe-check/stripe-check.js';
+import { PROCESS_SCRIPTS, scriptUrl } from '../launcher/entry-points.ts';
+import type { AppProcess } from '../launcher/launch-options.ts';
+import { seconds } from './arguments.ts';
+import { addClientsCommand } from './clients/command.ts';
+import { withJson } from './command.ts';
+import type { Run } from './command.ts';
+import { addConformanceCommand } from './conformance/command.ts';
+import type { DemoOptions } from './demo/demo.ts';
+import { EXIT } from './exit-codes.ts';
+import type { StripeCheckOptions } from './stripe-check/stripe-check.ts';
 
 /** Adds the commands that `Runners.runStandalone` runs. */
 export function addStandaloneCommands(program: Command, run: Run): void {
@@ -52,7 +52,7 @@ attributes if TEMPORAL_ADDRESS is set. It is safe to repeat. The whole stack mig
 
 Exit codes: 0 done, 1 failed, 2 usage error.`,
     )
-    .action(() => run({}, async (context) => (await import('./migrate.js')).migrate(context)));
+    .action(() => run({}, async (context) => (await import('./migrate.ts')).migrate(context)));
 
   program
     .command('demo')
@@ -72,7 +72,7 @@ Exit codes: 0 every count is right, 1 one is wrong or the stack did not start, 2
     )
     .action((options: DemoOptions) =>
       run(options, async (context) => {
-        const { demo } = await import('./demo/demo.js');
+        const { demo } = await import('./demo/demo.ts');
         // Exits like the launcher, so that no leftover connection keeps the process alive.
         return process.exit((await demo(context, options)) || process.exitCode);
       }),
@@ -104,7 +104,7 @@ Exit codes: 0 no check failed, 1 a check failed, 2 a usage error, a live key, or
     )
     .action((options: StripeCheckOptions) =>
       run(options, async (context) =>
-        (await import('./stripe-check/stripe-check.js')).stripeCheck(context, options),
+        (await import('./stripe-check/stripe-check.ts')).stripeCheck(context, options),
       ),
     );
 }

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
-import { patternOfSteps } from '../workflows/order-saga.js';
-import type { StepName } from '../workflows/order-saga.js';
+import { patternOfSteps } from '../workflows/order-saga.ts';
+import type { StepName } from '../workflows/order-saga.ts';
 
 /** Replaces commander's check of the choices, because `custom#NAME` stands for any name. */
 export const stepParser =

@@ -1,8 +1,8 @@
 // Separate from deployment.ts, so that the commands that only call the API do not load the Temporal SDK.
-import { ConfigError } from '../platform/config.js';
-import { temporalConfig } from '../platform/temporal/connect.js';
-import { ignoredStackAdvice, isSet } from './deployment.js';
-import type { Deployment } from './deployment.js';
+import { ConfigError } from '../platform/config.ts';
+import { temporalConfig } from '../platform/temporal/connect.ts';
+import { ignoredStackAdvice, isSet } from './deployment.ts';
+import type { Deployment } from './deployment.ts';
 
 /**
  * The server variables that a remote deployment's environment leaves unset. Their defaults point to this machine, whose

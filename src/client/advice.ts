@@ -1,16 +1,16 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
-import { isAddedStep } from '../domain/added-steps.js';
-import type { Attention } from '../domain/attention.js';
-import { amountDisputed, rulesOutRefunds } from '../domain/dispute.js';
-import { HELD_BECAUSE } from '../domain/failures.js';
-import type { OrderMoney } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import { partialCaptureAdvice } from '../domain/partial-capture.js';
-import { reportsRejection } from '../domain/rejections.js';
-import type { ReturnedRefund } from '../domain/returned-refunds.js';
-import type { OrderDocument } from '../orders/documents.js';
-import type { StepRecord } from '../saga/model/index.js';
-import { shopNameOf } from './order.js';
+import { isAddedStep } from '../domain/added-steps.ts';
+import type { Attention } from '../domain/attention.ts';
+import { amountDisputed, rulesOutRefunds } from '../domain/dispute.ts';
+import { HELD_BECAUSE } from '../domain/failures.ts';
+import type { OrderMoney } from '../domain/money-statement.ts';
+import { formatMoney } from '../domain/money.ts';
+import { partialCaptureAdvice } from '../domain/partial-capture.ts';
+import { reportsRejection } from '../domain/rejections.ts';
+import type { ReturnedRefund } from '../domain/returned-refunds.ts';
+import type { OrderDocument } from '../orders/documents.ts';
+import type { StepRecord } from '../saga/model/index.ts';
+import { shopNameOf } from './order.ts';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
   'compensation-stuck': 'Compensation stuck',

@@ -1,14 +1,14 @@
 /** Sends requests, and repeats them by the rules in docs/api.md. */
-import { invalid, OrderSagaError, problemOf, problemText, slugOf } from './errors.js';
+import { invalid, OrderSagaError, problemOf, problemText, slugOf } from './errors.ts';
 import {
   certificateProblem,
   isRenderSignal,
   MAX_CERTIFICATE_FAILURES,
   unreachableText,
   withoutCache,
-} from './fetching.js';
-import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
-import type { ApiResponse, CallOptions } from './types.js';
+} from './fetching.ts';
+import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.ts';
+import type { ApiResponse, CallOptions } from './types.ts';
 
 /** The default timeout is longer than the minute of the API's rate limit. */
 const DEFAULT_TIMEOUT_MS = 90_000;

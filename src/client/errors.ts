@@ -1,5 +1,5 @@
-import type { Problem } from './schemas.js';
-import type { ApiResponse, ErrorDetails } from './types.js';
+import type { Problem } from './schemas.ts';
+import type { ApiResponse, ErrorDetails } from './types.ts';
 
 /** The API or the client has rejected a call, or the client has given up. */
 export class OrderSagaError extends Error {

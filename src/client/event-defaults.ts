@@ -1,5 +1,5 @@
 /** A stored webhook is resent unchanged, so it may lack fields. These functions add them after the others. */
-import type { Order, Refund } from './schemas.js';
+import type { Order, Refund } from './schemas.ts';
 
 const withDefaults = <T extends object>(sent: T, defaults: Partial<T>): T => ({
   ...sent,

@@ -1,6 +1,6 @@
 /** Finds the outcome behind a 502 whose body a proxy has replaced, as Cloudflare does. Each replay would look like an outage. */
-import type { Order } from './schemas.js';
-import type { ApiResponse, PlaceParams } from './types.js';
+import type { Order } from './schemas.ts';
+import type { ApiResponse, PlaceParams } from './types.ts';
 
 /**
  * Rebuilds the problem of a key's order, if that has ended with a 502. Any other outcome would have passed the proxy.

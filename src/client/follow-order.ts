@@ -1,18 +1,18 @@
 /** Reads an order's event stream. It uses `fetch`, because `EventSource` cannot send a token. */
-import { isRejection, readResponse } from './connection.js';
-import type { Connection } from './connection.js';
-import { OrderSagaError, problemOf, problemText, slugOf } from './errors.js';
+import { isRejection, readResponse } from './connection.ts';
+import type { Connection } from './connection.ts';
+import { OrderSagaError, problemOf, problemText, slugOf } from './errors.ts';
 import {
   certificateProblem,
   isRenderSignal,
   MAX_CERTIFICATE_FAILURES,
   textOf,
   unreachableText,
-} from './fetching.js';
-import { orderPath } from './paths.js';
-import type { Order } from './schemas.js';
-import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.js';
-import type { ApiResponse, CallOptions } from './types.js';
+} from './fetching.ts';
+import { orderPath } from './paths.ts';
+import type { Order } from './schemas.ts';
+import { backoffMs, pause, retryAfterMs, withTimeout } from './timing.ts';
+import type { ApiResponse, CallOptions } from './types.ts';
 
 /** The API sends a heartbeat every 15 s, so a stream that is silent for this long is dead. */
 const MAX_SILENCE_MS = 40_000;

@@ -2,14 +2,14 @@
  * The one thing that an operator does after a resolve. The CLI and the console show the same sentence, which follows the
  * step's state. docs/operations.md#who-pays-after-a-resolve lists them.
  */
-import { amountDisputed, rulesOutRefunds } from '../domain/dispute.js';
-import { isLive, totalOf } from '../domain/money-facts.js';
-import { isKnownCharged } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import { partialCaptureAdvice } from '../domain/partial-capture.js';
-import { amountLeftOf, isLeftToOperator } from '../domain/refund-totals.js';
-import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.js';
-import { shopNameOf } from './order.js';
+import { amountDisputed, rulesOutRefunds } from '../domain/dispute.ts';
+import { isLive, totalOf } from '../domain/money-facts.ts';
+import { isKnownCharged } from '../domain/money-statement.ts';
+import { formatMoney } from '../domain/money.ts';
+import { partialCaptureAdvice } from '../domain/partial-capture.ts';
+import { amountLeftOf, isLeftToOperator } from '../domain/refund-totals.ts';
+import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.ts';
+import { shopNameOf } from './order.ts';
 
 export interface OrderFacts {
   readonly order: OrderDocument;

@@ -1,8 +1,8 @@
-import { connect, NO_JSON } from './connection.js';
-import type { ClientOptions, Connection, RawRequest } from './connection.js';
-import { Orders } from './orders.js';
-import { Refunds } from './refunds.js';
-import type { ApiResponse, CallOptions } from './types.js';
+import { connect, NO_JSON } from './connection.ts';
+import type { ClientOptions, Connection, RawRequest } from './connection.ts';
+import { Orders } from './orders.ts';
+import { Refunds } from './refunds.ts';
+import type { ApiResponse, CallOptions } from './types.ts';
 
 /** The routes that take both a GET and a POST. Only their GET returns 200. */
 const COLLECTION = /^[^?#]*\/(?:orders|refunds|webhook-endpoints)\/*(?:[?#]|$)/;

@@ -1,11 +1,11 @@
-import { declaredNameOf, isShopStep } from '../domain/added-steps.js';
-import type { CancelCause } from '../domain/money-gone.js';
-import { isHold } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import type { ActionDocument, OrderDocument, StepDocument } from '../orders/documents.js';
-import { isFinal, isWaiting } from '../saga/model/index.js';
-import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.js';
-import { labelsOf } from '../workflows/order-saga.js';
+import { declaredNameOf, isShopStep } from '../domain/added-steps.ts';
+import type { CancelCause } from '../domain/money-gone.ts';
+import { isHold } from '../domain/money-statement.ts';
+import { formatMoney } from '../domain/money.ts';
+import type { ActionDocument, OrderDocument, StepDocument } from '../orders/documents.ts';
+import { isFinal, isWaiting } from '../saga/model/index.ts';
+import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.ts';
+import { labelsOf } from '../workflows/order-saga.ts';
 
 export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   processing: 'processing',

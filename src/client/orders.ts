@@ -1,13 +1,13 @@
-import type { Connection } from './connection.js';
-import { invalid } from './errors.js';
-import { finalProblemOf } from './final-outcome.js';
-import { followOrder, hasEnded } from './follow-order.js';
-import type { WatchOptions } from './follow-order.js';
-import { orderPath } from './paths.js';
-import type { Order } from './schemas.js';
-import type * as Api from './types.js';
-import { waitFor } from './wait-for.js';
-import { keyed, placeResultOf, refundBody, refundResultOf } from './writes.js';
+import type { Connection } from './connection.ts';
+import { invalid } from './errors.ts';
+import { finalProblemOf } from './final-outcome.ts';
+import { followOrder, hasEnded } from './follow-order.ts';
+import type { WatchOptions } from './follow-order.ts';
+import { orderPath } from './paths.ts';
+import type { Order } from './schemas.ts';
+import type * as Api from './types.ts';
+import { waitFor } from './wait-for.ts';
+import { keyed, placeResultOf, refundBody, refundResultOf } from './writes.ts';
 
 /** These filters select a customer's orders. Without its value, such as a guest's ID, one would list everyone's. */
 const NEED_VALUE = ['userId', 'reference', 'q'] as const;

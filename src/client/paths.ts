@@ -1,4 +1,4 @@
-import { invalid } from './errors.js';
+import { invalid } from './errors.ts';
 
 function segment(name: string, id: string): string {
   if (typeof id === 'string' && id !== '') return encodeURIComponent(id);

@@ -1,9 +1,9 @@
-import type { Call, Connection } from './connection.js';
-import { orderPath, refundPath } from './paths.js';
-import type { Refund } from './schemas.js';
-import { backoffMs, DEFAULT_WAIT_SECONDS, pause } from './timing.js';
-import type { ApiResponse, CallOptions } from './types.js';
-import { waitFor } from './wait-for.js';
+import type { Call, Connection } from './connection.ts';
+import { orderPath, refundPath } from './paths.ts';
+import type { Refund } from './schemas.ts';
+import { backoffMs, DEFAULT_WAIT_SECONDS, pause } from './timing.ts';
+import type { ApiResponse, CallOptions } from './types.ts';
+import { waitFor } from './wait-for.ts';
 
 const readCall = (orderId: string, refundId: string): Call<Refund> => ({
   path: refundPath(orderId, refundId),

@@ -1,4 +1,4 @@
-import type { ListQuery, Order, OrderBody, PlacedRefund, Problem, RefundBody } from './schemas.js';
+import type { ListQuery, Order, OrderBody, PlacedRefund, Problem, RefundBody } from './schemas.ts';
 
 /** An optional field may also be undefined, which is not sent. */
 type Params<T> = { [Key in keyof T]: object extends Pick<T, Key> ? T[Key] | undefined : T[Key] };

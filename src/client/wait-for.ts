@@ -1,7 +1,7 @@
-import type { Connection } from './connection.js';
-import { OrderSagaError } from './errors.js';
-import { withTimeout } from './timing.js';
-import type { CallOptions } from './types.js';
+import type { Connection } from './connection.ts';
+import { OrderSagaError } from './errors.ts';
+import { withTimeout } from './timing.ts';
+import type { CallOptions } from './types.ts';
 
 /** Gives several requests one deadline. @param work returns undefined if its signal is aborted. */
 export async function waitFor<T>(

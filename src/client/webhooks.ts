@@ -1,7 +1,7 @@
 /** Verifies webhooks as the Standard Webhooks specification says. */
-import { invalid, OrderSagaError } from './errors.js';
-import { completeOrder, completeRefund } from './event-defaults.js';
-import type { EventType, Order, Refund } from './schemas.js';
+import { invalid, OrderSagaError } from './errors.ts';
+import { completeOrder, completeRefund } from './event-defaults.ts';
+import type { EventType, Order, Refund } from './schemas.ts';
 
 /** Later releases may add types, so ignore one that you do not know. */
 export type WebhookEvent = {

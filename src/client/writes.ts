@@ -1,14 +1,14 @@
 /** The calls that take an idempotency key: what they check before sending, and which responses are their results. */
-import type { Call } from './connection.js';
-import { invalid, OrderSagaError, problemOf, slugOf } from './errors.js';
-import { DEFAULT_WAIT_SECONDS } from './timing.js';
+import type { Call } from './connection.ts';
+import { invalid, OrderSagaError, problemOf, slugOf } from './errors.ts';
+import { DEFAULT_WAIT_SECONDS } from './timing.ts';
 import type {
   ApiResponse,
   PlaceResult,
   RefundParams,
   RefundResult,
   WriteOptions,
-} from './types.js';
+} from './types.ts';
 
 /** The parameter's type is loose, because JavaScript callers may pass anything. */
 export function keyed(

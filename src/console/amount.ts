@@ -1,5 +1,5 @@
 /** Amounts as people type them, in major units. The conversions work on digits, so nothing is rounded. */
-import { decimalsOf } from '../domain/currencies.js';
+import { decimalsOf } from '../domain/currencies.ts';
 
 /** Thousands in groups of three, or India's groups of two before the last three. */
 const GROUPED = /^[1-9]\d{0,2}([.,' ])(?:(?:\d{3}\1)*|(?:\d{2}\1)+)\d{3}$/;

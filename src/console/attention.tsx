@@ -1,15 +1,15 @@
 /** The orders and refunds that need an operator. */
-import { attentionLabel } from '../client/advice.js';
-import { formatMoney } from '../domain/money.js';
-import { Failure, Time, Verbatim } from './labels.js';
-import { OrderLink } from './order-list.js';
-import { keptMoney } from './order/money-notices.js';
-import { stuckCompensations, stuckRefundSteps } from './order/stuck.js';
-import type { Stuck } from './order/stuck.js';
-import { LINKS } from './route.js';
-import { shopOf } from './shop.js';
-import { usePolled } from './use-polled.js';
-import type { Polled } from './use-polled.js';
+import { attentionLabel } from '../client/advice.ts';
+import { formatMoney } from '../domain/money.ts';
+import { Failure, Time, Verbatim } from './labels.tsx';
+import { OrderLink } from './order-list.tsx';
+import { keptMoney } from './order/money-notices.tsx';
+import { stuckCompensations, stuckRefundSteps } from './order/stuck.tsx';
+import type { Stuck } from './order/stuck.tsx';
+import { LINKS } from './route.ts';
+import { shopOf } from './shop.ts';
+import { usePolled } from './use-polled.ts';
+import type { Polled } from './use-polled.ts';
 
 const REFRESH_MS = 5_000;
 /** The most that the API returns of each kind. */

@@ -2,16 +2,16 @@
 import { render } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { AttentionCount, AttentionPage, useAttention } from './attention.js';
-import { Failure } from './labels.js';
-import { OrderList } from './order-list.js';
-import { OrderPage } from './order/order-page.js';
-import { Playground } from './playground/playground.js';
-import { LINKS, useRoute } from './route.js';
-import { API_BASE, shopOf } from './shop.js';
-import { callerText, TokenForm, tokenOf, useSession } from './tokens.js';
-import type { Tokens } from './tokens.js';
-import { keepTextsTranslatable } from './translatable.js';
+import { AttentionCount, AttentionPage, useAttention } from './attention.tsx';
+import { Failure } from './labels.tsx';
+import { OrderList } from './order-list.tsx';
+import { OrderPage } from './order/order-page.tsx';
+import { Playground } from './playground/playground.tsx';
+import { LINKS, useRoute } from './route.ts';
+import { API_BASE, shopOf } from './shop.ts';
+import { callerText, TokenForm, tokenOf, useSession } from './tokens.tsx';
+import type { Tokens } from './tokens.tsx';
+import { keepTextsTranslatable } from './translatable.ts';
 
 function Console() {
   const session = useSession();

@@ -1,7 +1,7 @@
 /** How statuses, times and errors look on every page. */
 import type { ComponentChildren } from 'preact';
-import type { OrderDocument } from './documents.js';
-import { supportStatus } from './support-status.js';
+import type { OrderDocument } from './documents.ts';
+import { supportStatus } from './support-status.ts';
 
 export function Status({ order }: { readonly order: OrderDocument }) {
   const [label, tone] = supportStatus(order);

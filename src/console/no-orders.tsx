@@ -1,5 +1,5 @@
-import { Verbatim } from './labels.js';
-import { LINKS } from './route.js';
+import { Verbatim } from './labels.tsx';
+import { LINKS } from './route.ts';
 
 /** A shorter text matches only whole values. */
 const MIN_PART_LENGTH = 3;

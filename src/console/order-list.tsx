@@ -1,14 +1,14 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { formatMoney } from '../domain/money.js';
-import type { SagaStatus } from '../saga/model/index.js';
-import { shopOf } from './shop.js';
-import type { OrderDocument } from './documents.js';
-import { Failure, Status, Time, Verbatim } from './labels.js';
-import { NoOrders } from './no-orders.js';
-import { LINKS, queryString } from './route.js';
-import { tokenOf } from './tokens.js';
-import type { Tokens } from './tokens.js';
-import { usePolled } from './use-polled.js';
+import { formatMoney } from '../domain/money.ts';
+import type { SagaStatus } from '../saga/model/index.ts';
+import { shopOf } from './shop.ts';
+import type { OrderDocument } from './documents.ts';
+import { Failure, Status, Time, Verbatim } from './labels.tsx';
+import { NoOrders } from './no-orders.tsx';
+import { LINKS, queryString } from './route.ts';
+import { tokenOf } from './tokens.tsx';
+import type { Tokens } from './tokens.tsx';
+import { usePolled } from './use-polled.ts';
 
 const REFRESH_MS = 5_000;
 

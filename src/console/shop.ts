@@ -1,4 +1,4 @@
-import { OrderSaga } from '../client/index.js';
+import { OrderSaga } from '../client/index.ts';
 
 /** The API that this page came from. The script is at `desk/desk.js` below it, and a proxy may add a path prefix. */
 export const API_BASE = new URL('..', import.meta.url).href.replace(/\/$/, '');

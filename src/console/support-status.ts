@@ -1,8 +1,8 @@
-import { shopNameOf, stateOf } from '../client/order.js';
-import { isAddedStep } from '../domain/added-steps.js';
-import { rulesOutRefunds } from '../domain/dispute.js';
-import type { OrderDocument } from './documents.js';
-import type { Tone } from './order/timeline.js';
+import { shopNameOf, stateOf } from '../client/order.ts';
+import { isAddedStep } from '../domain/added-steps.ts';
+import { rulesOutRefunds } from '../domain/dispute.ts';
+import type { OrderDocument } from './documents.ts';
+import type { Tone } from './order/timeline.ts';
 
 /** An order's state as support staff would tell it to a customer. The most urgent fact wins. */
 export function supportStatus(order: OrderDocument): readonly [label: string, tone: Tone] {

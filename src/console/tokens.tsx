@@ -1,7 +1,7 @@
 import type { TargetedEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { onRejectedToken, shopOf } from './shop.js';
-import { endSession, useSessionState } from './session-state.js';
+import { onRejectedToken, shopOf } from './shop.ts';
+import { endSession, useSessionState } from './session-state.ts';
 
 /** An empty string stands for no token. */
 interface Entered {

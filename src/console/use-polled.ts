@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
-import { reasonOf } from '../util/reason-of.js';
-import { useWhileVisible } from './while-visible.js';
+import { reasonOf } from '../util/reason-of.ts';
+import { useWhileVisible } from './while-visible.ts';
 
 export interface Polled<T> {
   /** The last result for this key. It stays while later loads fail. */

@@ -1,5 +1,5 @@
 /** Which calls of an order are failing. An order stores only the text of a call's last error. */
-import type { SagaStatus, StepRecord } from '../saga/model/index.js';
+import type { SagaStatus, StepRecord } from '../saga/model/index.ts';
 
 /** Ends the error of a call that waits for its turn. */
 export const AT_LIMIT = 'because the service is at its limit';

@@ -1,4 +1,4 @@
-import { SAGA_FAILURES } from '../saga/model/index.js';
+import { SAGA_FAILURES } from '../saga/model/index.ts';
 
 /** The `ApplicationFailure` types of an order's activities. Only `StepUnknown` and `StepLimited` are retried. */
 export const FAILURES = {

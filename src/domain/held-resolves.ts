@@ -1,5 +1,5 @@
 /** Works out how much of each held resolve the provider shows. resolve-covers.ts defines the terms. */
-import { amountDisputed } from './dispute.js';
+import { amountDisputed } from './dispute.ts';
 import {
   dashboardRefundsFor,
   isDashboardRefund,
@@ -7,12 +7,12 @@ import {
   providerRefundsOf,
   refundUnder,
   totalOf,
-} from './money-facts.js';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
-import type { ReportedRefund } from './payment-contract.js';
-import { coversOf, heldAt, restOf } from './resolve-covers.js';
-import { isPaidOutside } from './resolve-terms.js';
-import type { PaidBy } from './resolve-terms.js';
+} from './money-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
+import type { ReportedRefund } from './payment-contract.ts';
+import { coversOf, heldAt, restOf } from './resolve-covers.ts';
+import { isPaidOutside } from './resolve-terms.ts';
+import type { PaidBy } from './resolve-terms.ts';
 
 export interface Due {
   /** What is still to pay. It is never more than the provider holds. */

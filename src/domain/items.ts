@@ -1,5 +1,5 @@
 /** Sums and differences of lists of units. A list names each SKU once. */
-import type { OrderItem } from './order.js';
+import type { OrderItem } from './order.ts';
 
 type Items = readonly OrderItem[];
 

@@ -1,13 +1,13 @@
-import type { StepRecord } from '../saga/model/index.js';
-import { isAddedStep } from './added-steps.js';
-import { rulesOutRefunds } from './dispute.js';
-import { totalOf } from './money-facts.js';
-import { formatMoney } from './money.js';
-import type { Order } from './order.js';
-import type { OrderDispute } from './payment-contract.js';
-import { isStuck, refundTotals } from './refund-totals.js';
-import type { Call, RefundedOrder, RefundMoney } from './refund-totals.js';
-import type { ReturnedRefund } from './returned-refunds.js';
+import type { StepRecord } from '../saga/model/index.ts';
+import { isAddedStep } from './added-steps.ts';
+import { rulesOutRefunds } from './dispute.ts';
+import { totalOf } from './money-facts.ts';
+import { formatMoney } from './money.ts';
+import type { Order } from './order.ts';
+import type { OrderDispute } from './payment-contract.ts';
+import { isStuck, refundTotals } from './refund-totals.ts';
+import type { Call, RefundedOrder, RefundMoney } from './refund-totals.ts';
+import type { ReturnedRefund } from './returned-refunds.ts';
 
 interface Step extends Call, Pick<StepRecord, 'compensationState'> {
   /** `refunded` or `voided`. Some stored orders do not have it. */

@@ -1,4 +1,4 @@
-import { decimalsOf } from './currencies.js';
+import { decimalsOf } from './currencies.ts';
 
 /** Formatters are cached: each is slow to create, and holds memory that the garbage collector does not count. */
 const formats = new Map<string, Intl.NumberFormat>();

@@ -2,7 +2,7 @@
  * Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`.
  * resolve-covers.ts defines the terms.
  */
-import { amountDisputed } from './dispute.js';
+import { amountDisputed } from './dispute.ts';
 import {
   amountCapturedOf,
   isEnded,
@@ -11,14 +11,14 @@ import {
   refundUnder,
   resolveOf,
   totalOf,
-} from './money-facts.js';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
-import { compensationOutcomeOf, isKnownCharged } from './money-statement.js';
-import { isCompensationRejected, withRejection } from './outdated-view.js';
-import type { OrderDispute, ReportedRefund } from './payment-contract.js';
-import { coversOf, restOf, totalByOperator } from './resolve-covers.js';
-import type { Cover, Covers } from './resolve-covers.js';
-import { termsOf } from './resolve-terms.js';
+} from './money-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
+import { compensationOutcomeOf, isKnownCharged } from './money-statement.ts';
+import { isCompensationRejected, withRejection } from './outdated-view.ts';
+import type { OrderDispute, ReportedRefund } from './payment-contract.ts';
+import { coversOf, restOf, totalByOperator } from './resolve-covers.ts';
+import type { Cover, Covers } from './resolve-covers.ts';
+import { termsOf } from './resolve-terms.ts';
 
 /** A refund that no own one accounts for. Its amount leaves out the parts that resolves have taken. */
 export interface OtherRefund extends ReportedRefund {

@@ -1,5 +1,5 @@
 /** Staff can capture a part of a hold at the provider. The payment service then fails each call and each read. */
-import { formatMoney } from './money.js';
+import { formatMoney } from './money.ts';
 
 /** What such a failure may report. */
 export interface PartialCapture {

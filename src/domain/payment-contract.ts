@@ -1,7 +1,7 @@
 /** What a payment service reports about money, as docs/downstream.md describes it. Its readers and writers derive from this. */
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { REFUND_ORIGINS, REFUND_STATUSES } from './refund.js';
+import { REFUND_ORIGINS, REFUND_STATUSES } from './refund.ts';
 
 /** A text of any length. Postgres stores no NUL and no half of a surrogate pair. */
 export const Text = Type.String({ minLength: 1, pattern: '^[^\\0\\p{Cs}]*$' });

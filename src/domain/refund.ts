@@ -1,6 +1,6 @@
-import { formatMoney } from './money.js';
-import { itemsInWords } from './order.js';
-import type { OrderItem } from './order.js';
+import { formatMoney } from './money.ts';
+import { itemsInWords } from './order.ts';
+import type { OrderItem } from './order.ts';
 
 /** The refund workflow's input. The free-text reason stays in Postgres. */
 export interface Refund {

@@ -1,9 +1,9 @@
 /** Lists an order's resolves of money in one form, whatever each has resolved. */
-import { dashboardRefundsLike, isLive, refundUnder } from './money-facts.js';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.js';
-import type { ReportedRefund } from './payment-contract.js';
-import { coversOf } from './resolve-covers.js';
-import type { Cover } from './resolve-covers.js';
+import { dashboardRefundsLike, isLive, refundUnder } from './money-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
+import type { ReportedRefund } from './payment-contract.ts';
+import { coversOf } from './resolve-covers.ts';
+import type { Cover } from './resolve-covers.ts';
 
 export interface DatedOrder extends OrderFacts {
   readonly createdAt: Date;

@@ -1,14 +1,14 @@
 /** Finds the resolves through the provider that nobody has paid there. The order counts their money as returned. */
-import { rulesOutRefunds } from './dispute.js';
-import { dashboardRefundsSince, isLive, totalOf } from './money-facts.js';
-import type { OwnRefund, PaymentRecord } from './money-facts.js';
-import type { PaymentView } from './payment-contract.js';
-import { amountsOfView, netOf } from './provider-amounts.js';
-import type { Amounts } from './provider-amounts.js';
-import { restOf, sameIn, totalByOperator } from './resolve-covers.js';
-import { termsOf } from './resolve-terms.js';
-import { resolvedOf } from './resolved.js';
-import type { DatedOrder, Resolved } from './resolved.js';
+import { rulesOutRefunds } from './dispute.ts';
+import { dashboardRefundsSince, isLive, totalOf } from './money-facts.ts';
+import type { OwnRefund, PaymentRecord } from './money-facts.ts';
+import type { PaymentView } from './payment-contract.ts';
+import { amountsOfView, netOf } from './provider-amounts.ts';
+import type { Amounts } from './provider-amounts.ts';
+import { restOf, sameIn, totalByOperator } from './resolve-covers.ts';
+import { termsOf } from './resolve-terms.ts';
+import { resolvedOf } from './resolved.ts';
+import type { DatedOrder, Resolved } from './resolved.ts';
 
 /** @param withoutView what the provider holds, if `record` is null. By default, only the order's own calls have refunded. */
 export function unpaidResolvesOf(

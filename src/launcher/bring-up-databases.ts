@@ -1,12 +1,12 @@
-import { migrate } from '../platform/postgres/migrate.js';
-import { logFile } from './data-folder.js';
-import type { StackSettings } from './environment.js';
-import type { LaunchOptions } from './launch-options.js';
-import { seedInventory } from './postgres/seed.js';
-import { createDatabases, startPostgres } from './postgres/server.js';
-import type { PostgresServer } from './postgres/server.js';
-import { SERVER_STOP_GRACE_MS } from './process/supervisor.js';
-import type { OpenStack } from './stack.js';
+import { migrate } from '../platform/postgres/migrate.ts';
+import { logFile } from './data-folder.ts';
+import type { StackSettings } from './environment.ts';
+import type { LaunchOptions } from './launch-options.ts';
+import { seedInventory } from './postgres/seed.ts';
+import { createDatabases, startPostgres } from './postgres/server.ts';
+import type { PostgresServer } from './postgres/server.ts';
+import { SERVER_STOP_GRACE_MS } from './process/supervisor.ts';
+import type { OpenStack } from './stack.ts';
 
 interface Databases {
   readonly databaseUrl: string;

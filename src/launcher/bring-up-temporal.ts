@@ -1,15 +1,15 @@
 import { dirname, join } from 'node:path';
-import { logFile, temporalDatabase } from './data-folder.js';
-import type { ServerAddresses, StackSettings } from './environment.js';
-import type { LaunchOptions } from './launch-options.js';
-import type { Child } from './process/child.js';
-import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.js';
-import { SERVER_STOP_GRACE_MS } from './process/supervisor.js';
-import type { OpenStack } from './stack.js';
-import { cacheFolder, findTemporalCli } from './temporal/cli.js';
-import { oldestServerFor } from './temporal/database-version.js';
-import { makePrivate } from './temporal/private-database.js';
-import { startTemporal } from './temporal/server.js';
+import { logFile, temporalDatabase } from './data-folder.ts';
+import type { ServerAddresses, StackSettings } from './environment.ts';
+import type { LaunchOptions } from './launch-options.ts';
+import type { Child } from './process/child.ts';
+import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.ts';
+import { SERVER_STOP_GRACE_MS } from './process/supervisor.ts';
+import type { OpenStack } from './stack.ts';
+import { cacheFolder, findTemporalCli } from './temporal/cli.ts';
+import { oldestServerFor } from './temporal/database-version.ts';
+import { makePrivate } from './temporal/private-database.ts';
+import { startTemporal } from './temporal/server.ts';
 
 /** Starts the embedded Temporal server and its Web UI, unless `TEMPORAL_ADDRESS` names another server. */
 export async function bringUpTemporal(

@@ -1,19 +1,19 @@
-import { freePort } from '../platform/http/free-port.js';
-import { withUrlFiles } from '../platform/postgres/url-files.js';
-import { bringUpDatabases } from './bring-up-databases.js';
-import { bringUpTemporal } from './bring-up-temporal.js';
-import { startBugNotices } from './bug-notices.js';
-import type { LaunchPlan } from './bundled-services.js';
-import { logFile, writeTemporalProfile } from './data-folder.js';
-import { joiningEnvironment, childEnvironment } from './environment.js';
-import type { StackSettings } from './environment.js';
-import type { Addresses } from './greeting.js';
-import type { LaunchOptions, AppProcess } from './launch-options.js';
-import { startPaymentNotices } from './payment-notices.js';
-import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.js';
-import { startAppProcess } from './process/server-process.js';
-import type { ProcessName } from './stack-file.js';
-import type { OpenStack } from './stack.js';
+import { freePort } from '../platform/http/free-port.ts';
+import { withUrlFiles } from '../platform/postgres/url-files.ts';
+import { bringUpDatabases } from './bring-up-databases.ts';
+import { bringUpTemporal } from './bring-up-temporal.ts';
+import { startBugNotices } from './bug-notices.ts';
+import type { LaunchPlan } from './bundled-services.ts';
+import { logFile, writeTemporalProfile } from './data-folder.ts';
+import { joiningEnvironment, childEnvironment } from './environment.ts';
+import type { StackSettings } from './environment.ts';
+import type { Addresses } from './greeting.ts';
+import type { LaunchOptions, AppProcess } from './launch-options.ts';
+import { startPaymentNotices } from './payment-notices.ts';
+import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.ts';
+import { startAppProcess } from './process/server-process.ts';
+import type { ProcessName } from './stack-file.ts';
+import type { OpenStack } from './stack.ts';
 
 /**
  * The grace period is longer than a process's own shutdown timeout, so that it can log what delayed it. That timeout is

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { bugIn } from '../platform/temporal/logged-bugs.js';
-import type { LoggedFields } from '../platform/temporal/logged-bugs.js';
-import { followLog } from './follow-log.js';
+import { bugIn } from '../platform/temporal/logged-bugs.ts';
+import type { LoggedFields } from '../platform/temporal/logged-bugs.ts';
+import { followLog } from './follow-log.ts';
 
 const WARNING = '{"level":40,';
 

@@ -1,7 +1,7 @@
-import type { Config } from '../platform/config.js';
-import { isLoopback } from '../platform/http/local-host.js';
-import type { StackSettings } from './environment.js';
-import { acceptsConnections } from './ports.js';
+import type { Config } from '../platform/config.ts';
+import { isLoopback } from '../platform/http/local-host.ts';
+import type { StackSettings } from './environment.ts';
+import { acceptsConnections } from './ports.ts';
 
 const BUNDLED = ['payment', 'inventory'] as const;
 

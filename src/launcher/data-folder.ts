@@ -1,7 +1,7 @@
 import { copyFile, mkdir, realpath, rename, stat, truncate, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { StackSettings } from './environment.js';
-import type { ProcessName } from './stack-file.js';
+import type { StackSettings } from './environment.ts';
+import type { ProcessName } from './stack-file.ts';
 
 /** Holds weeks of an idle stack, and any editor can open it. One older file is kept. */
 const MAX_LOG_BYTES = 10_000_000;

@@ -1,17 +1,17 @@
 import { resolve } from 'node:path';
-import { parseConfig, required } from '../platform/config.js';
-import type { Config, Environment } from '../platform/config.js';
-import { isLoopback } from '../platform/http/local-host.js';
+import { parseConfig, required } from '../platform/config.ts';
+import type { Config, Environment } from '../platform/config.ts';
+import { isLoopback } from '../platform/http/local-host.ts';
 import {
   isLiveKey,
   PAYMENT_CAPABILITIES,
   requireNamedProvider,
-} from '../platform/payment-config.js';
-import { SETTINGS } from '../platform/settings/index.js';
-import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.js';
-import { ALL_SERVERS } from '../platform/settings/setting.js';
-import { switchOf } from '../platform/variables.js';
-import { mintToken } from '../platform/tokens.js';
+} from '../platform/payment-config.ts';
+import { SETTINGS } from '../platform/settings/index.ts';
+import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.ts';
+import { ALL_SERVERS } from '../platform/settings/setting.ts';
+import { switchOf } from '../platform/variables.ts';
+import { mintToken } from '../platform/tokens.ts';
 
 /** Defaults of the embedded stack, which is for trials on one machine. */
 const DEFAULTS = {

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { keepDoing } from '../util/keep-doing.js';
+import { keepDoing } from '../util/keep-doing.ts';
 
 const PACE = { intervalMs: 1_000, retryMs: 1_000 };
 

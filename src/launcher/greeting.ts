@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { isFromFile } from '../platform/config.js';
-import { urlWarnings } from '../platform/postgres/url.js';
-import { shellWord } from '../util/shell-word.js';
-import type { StackSettings } from './environment.js';
-import { passwordFile } from './postgres/place.js';
-import { PROCESSES } from './stack-file.js';
-import type { Stack } from './stack-file.js';
-import { unreadEnvFileWarning } from './unread-env-file.js';
+import { isFromFile } from '../platform/config.ts';
+import { urlWarnings } from '../platform/postgres/url.ts';
+import { shellWord } from '../util/shell-word.ts';
+import type { StackSettings } from './environment.ts';
+import { passwordFile } from './postgres/place.ts';
+import { PROCESSES } from './stack-file.ts';
+import type { Stack } from './stack-file.ts';
+import { unreadEnvFileWarning } from './unread-env-file.ts';
 
 export interface Addresses {
   readonly api: string;

@@ -1,6 +1,6 @@
-import type { Environment } from '../platform/config.js';
-import type { Program } from './process/server-process.js';
-import type { ProcessName } from './stack-file.js';
+import type { Environment } from '../platform/config.ts';
+import type { Program } from './process/server-process.ts';
+import type { ProcessName } from './stack-file.ts';
 
 export interface LaunchOptions {
   readonly env: Environment;

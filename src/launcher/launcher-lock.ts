@@ -1,6 +1,6 @@
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startTimeOf } from './process/identity.js';
+import { startTimeOf } from './process/identity.ts';
 
 interface Holder {
   readonly pid: number;

@@ -1,19 +1,19 @@
 import { mkdir } from 'node:fs/promises';
-import { reasonOf } from '../util/reason-of.js';
-import { bringUp } from './bring-up.js';
-import { servicesToStart } from './bundled-services.js';
-import type { LaunchPlan } from './bundled-services.js';
-import { resolvedFolder } from './data-folder.js';
-import { stackSettings } from './environment.js';
-import { fullDiskUnder, watchDisk } from './full-disk.js';
-import { greeting, alreadyRunning } from './greeting.js';
-import type { LaunchOptions } from './launch-options.js';
-import { runningLauncher, releaseLock, takeLock } from './launcher-lock.js';
-import { portProblems } from './ports.js';
-import type { WantedPort } from './ports.js';
-import { stopOrphans } from './process/orphans.js';
-import { readStack, removeStack } from './stack-file.js';
-import { openStack } from './stack.js';
+import { reasonOf } from '../util/reason-of.ts';
+import { bringUp } from './bring-up.ts';
+import { servicesToStart } from './bundled-services.ts';
+import type { LaunchPlan } from './bundled-services.ts';
+import { resolvedFolder } from './data-folder.ts';
+import { stackSettings } from './environment.ts';
+import { fullDiskUnder, watchDisk } from './full-disk.ts';
+import { greeting, alreadyRunning } from './greeting.ts';
+import type { LaunchOptions } from './launch-options.ts';
+import { runningLauncher, releaseLock, takeLock } from './launcher-lock.ts';
+import { portProblems } from './ports.ts';
+import type { WantedPort } from './ports.ts';
+import { stopOrphans } from './process/orphans.ts';
+import { readStack, removeStack } from './stack-file.ts';
+import { openStack } from './stack.ts';
 
 /**
  * Runs the whole stack until the signal is aborted, and leaves nothing running.

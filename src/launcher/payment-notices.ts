@@ -1,5 +1,5 @@
 /** Repeats in the terminal why payments fail. The payment service itself writes only to its log file. */
-import { followLog } from './follow-log.js';
+import { followLog } from './follow-log.ts';
 
 /** The log entries of src/services/payment/adapter/health.ts. */
 const NOTICE = /"reason":"(?:invalid-request|account-fault)"/;

@@ -1,5 +1,5 @@
 import { connect, createServer } from 'node:net';
-import { freePort } from '../platform/http/free-port.js';
+import { freePort } from '../platform/http/free-port.ts';
 
 export interface WantedPort {
   /** The environment variable that sets it. */

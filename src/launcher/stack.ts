@@ -1,9 +1,9 @@
-import type { StackSettings } from './environment.js';
-import type { Restart } from './launch-options.js';
-import { supervise } from './process/supervisor.js';
-import type { ProcessSpec, Supervised } from './process/supervisor.js';
-import { PROCESSES, writeStack } from './stack-file.js';
-import type { ProcessEntry, ProcessName } from './stack-file.js';
+import type { StackSettings } from './environment.ts';
+import type { Restart } from './launch-options.ts';
+import { supervise } from './process/supervisor.ts';
+import type { ProcessSpec, Supervised } from './process/supervisor.ts';
+import { PROCESSES, writeStack } from './stack-file.ts';
+import type { ProcessEntry, ProcessName } from './stack-file.ts';
 
 /** The processes of a group stop together. Callers stop first, so that their in-flight calls can finish. */
 const STOP_ORDER: readonly (readonly ProcessName[])[] = [

@@ -1,9 +1,9 @@
 /** The entry point of `order-saga start`, which runs the whole stack on this machine. */
-import { loadSecretFiles } from '../platform/config.js';
-import { allowSlowHandshakes } from '../platform/handshake.js';
-import { programOf } from './entry-points.js';
-import { launch } from './launcher.js';
-import { stopOnSignal } from './process/stop-on-signal.js';
+import { loadSecretFiles } from '../platform/config.ts';
+import { allowSlowHandshakes } from '../platform/handshake.ts';
+import { programOf } from './entry-points.ts';
+import { launch } from './launcher.ts';
+import { stopOnSignal } from './process/stop-on-signal.ts';
 
 const say = (line: string): void => console.log(line);
 

@@ -1,31 +1,31 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { sagaMoneyStatement } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import { mintOrderId } from '../domain/order-id.js';
-import type { Order } from '../domain/order.js';
-import { limitsOf } from '../platform/config.js';
-import type { Config } from '../platform/config.js';
-import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.js';
-import { bindSaga } from '../saga/client/index.js';
-import type { BoundSaga, WaitSweep } from '../saga/client/index.js';
-import { sagaStore } from '../saga/postgres/index.js';
-import type { StoreListener } from '../saga/postgres/index.js';
-import { codeSpan } from '../util/code-span.js';
-import { orderSaga } from '../workflows/order-saga.js';
-import { sagaOfFirstInput } from './first-input.js';
+import { sagaMoneyStatement } from '../domain/money-statement.ts';
+import { formatMoney } from '../domain/money.ts';
+import { mintOrderId } from '../domain/order-id.ts';
+import type { Order } from '../domain/order.ts';
+import { limitsOf } from '../platform/config.ts';
+import type { Config } from '../platform/config.ts';
+import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.ts';
+import { bindSaga } from '../saga/client/index.ts';
+import type { BoundSaga, WaitSweep } from '../saga/client/index.ts';
+import { sagaStore } from '../saga/postgres/index.ts';
+import type { StoreListener } from '../saga/postgres/index.ts';
+import { codeSpan } from '../util/code-span.ts';
+import { orderSaga } from '../workflows/order-saga.ts';
+import { sagaOfFirstInput } from './first-input.ts';
 import {
   attentionOrders,
   keyedRequests,
   orderSeconds,
   ordersEnded,
   requestLabel,
-} from './metrics.js';
-import { readPayment } from './read-payment.js';
-import { declaredReasonOf, pendingResponse, responseOf } from './responses.js';
-import { ORDERS_TABLE } from './store/order-rows.js';
-import { ORDER_WORKFLOW_PREFIX } from './workflow-id.js';
+} from './metrics.ts';
+import { readPayment } from './read-payment.ts';
+import { declaredReasonOf, pendingResponse, responseOf } from './responses.ts';
+import { ORDERS_TABLE } from './store/order-rows.ts';
+import { ORDER_WORKFLOW_PREFIX } from './workflow-id.ts';
 
 /** The feed of changes wakes the orders. These reads cover a feed that is incomplete, as with a key that cannot read events. */
 const BESIDE_FEED = { maxPerSecond: 5 };

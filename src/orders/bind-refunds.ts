@@ -1,21 +1,21 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
-import { refundInWords } from '../domain/refund.js';
-import type { Refund } from '../domain/refund.js';
-import { limitsOf } from '../platform/config.js';
-import type { Config } from '../platform/config.js';
-import { bindSaga } from '../saga/client/index.js';
-import { digestOf } from '../saga/internal/index.js';
-import type { BoundSaga } from '../saga/client/index.js';
-import type { RecordRef } from '../saga/model/index.js';
-import { sagaStore } from '../saga/postgres/index.js';
-import type { StoreListener } from '../saga/postgres/index.js';
-import { REFUNDS_TABLE } from './store/refund-rows.js';
-import { refundSaga } from '../workflows/refund-saga.js';
-import { refundsEnded } from './metrics.js';
-import { pendingRefundResponse, refundResponseOf } from './refund-responses.js';
+import { ORDER_ID_ATTRIBUTE } from '../domain/order.ts';
+import { refundInWords } from '../domain/refund.ts';
+import type { Refund } from '../domain/refund.ts';
+import { limitsOf } from '../platform/config.ts';
+import type { Config } from '../platform/config.ts';
+import { bindSaga } from '../saga/client/index.ts';
+import { digestOf } from '../saga/internal/index.ts';
+import type { BoundSaga } from '../saga/client/index.ts';
+import type { RecordRef } from '../saga/model/index.ts';
+import { sagaStore } from '../saga/postgres/index.ts';
+import type { StoreListener } from '../saga/postgres/index.ts';
+import { REFUNDS_TABLE } from './store/refund-rows.ts';
+import { refundSaga } from '../workflows/refund-saga.ts';
+import { refundsEnded } from './metrics.ts';
+import { pendingRefundResponse, refundResponseOf } from './refund-responses.ts';
 
 export type Refunds = BoundSaga<Refund>;
 

@@ -3,21 +3,21 @@
  * derive from them.
  */
 import { Type } from 'typebox';
-import { ATTENTION_VALUES } from '../domain/attention.js';
-import type { Attention } from '../domain/attention.js';
-import { CANCEL_CAUSES } from '../domain/money-gone.js';
-import type { NextAction } from '../domain/payment.js';
-import { REFUND_ORIGINS, REFUND_STATUSES } from '../domain/refund.js';
-import type { StepState } from '../saga/model/index.js';
+import { ATTENTION_VALUES } from '../domain/attention.ts';
+import type { Attention } from '../domain/attention.ts';
+import { CANCEL_CAUSES } from '../domain/money-gone.ts';
+import type { NextAction } from '../domain/payment.ts';
+import { REFUND_ORIGINS, REFUND_STATUSES } from '../domain/refund.ts';
+import type { StepState } from '../saga/model/index.ts';
 import {
   COMPENSATION_STATES,
   FORWARD_STEP_STATES,
   SAGA_STATUSES,
   STEP_STATES,
-} from '../saga/model/index.js';
-import { STEP_NAMES } from '../workflows/order-saga.js';
-import { OUTCOME_PROBLEMS } from './responses.js';
-import { oneOf, orderId, orNull, refundId, sagaId, time } from './schema-parts.js';
+} from '../saga/model/index.ts';
+import { STEP_NAMES } from '../workflows/order-saga.ts';
+import { OUTCOME_PROBLEMS } from './responses.ts';
+import { oneOf, orderId, orNull, refundId, sagaId, time } from './schema-parts.ts';
 
 const intervention = Type.Object({
   action: oneOf(['retry', 'resolve'], 'The operator action.'),

@@ -1,20 +1,20 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
-import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.js';
-import { amountCapturedOf, disputeHistoryOf, resolveOf } from '../domain/money-facts.js';
-import type { Hold, Settlement } from '../domain/money-facts.js';
-import { compensationOutcomeOf } from '../domain/money-statement.js';
-import { isPaidOutside, termsOf } from '../domain/resolve-terms.js';
-import { returnedRefundsIn } from '../domain/returned-refunds.js';
-import { isWaiting } from '../saga/model/index.js';
-import type { Intervention, StepRecord } from '../saga/model/index.js';
-import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.js';
-import { rejectionOf } from './responses.js';
-import type { DocumentOf } from './schema-parts.js';
-import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.js';
-import type { Details } from './steps.js';
-import { workflowErrorOf } from './store/attention.js';
-import type { OrderRow } from './store/order-rows.js';
-import { inAdditionToOf, refundIdOf } from './store/refund-rows.js';
+import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.ts';
+import { amountCapturedOf, disputeHistoryOf, resolveOf } from '../domain/money-facts.ts';
+import type { Hold, Settlement } from '../domain/money-facts.ts';
+import { compensationOutcomeOf } from '../domain/money-statement.ts';
+import { isPaidOutside, termsOf } from '../domain/resolve-terms.ts';
+import { returnedRefundsIn } from '../domain/returned-refunds.ts';
+import { isWaiting } from '../saga/model/index.ts';
+import type { Intervention, StepRecord } from '../saga/model/index.ts';
+import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.ts';
+import { rejectionOf } from './responses.ts';
+import type { DocumentOf } from './schema-parts.ts';
+import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.ts';
+import type { Details } from './steps.ts';
+import { workflowErrorOf } from './store/attention.ts';
+import type { OrderRow } from './store/order-rows.ts';
+import { inAdditionToOf, refundIdOf } from './store/refund-rows.ts';
 
 export interface TemporalUi {
   readonly namespace: string;

@@ -1,6 +1,6 @@
-import type { Order } from '../domain/order.js';
-import type { SagaInstance } from '../saga/internal/index.js';
-import { DEFAULT_PLAN } from './store/plan.js';
+import type { Order } from '../domain/order.ts';
+import type { SagaInstance } from '../saga/internal/index.ts';
+import { DEFAULT_PLAN } from './store/plan.ts';
 
 /** Reads a workflow input of version 1, which histories still have. That of a repair names the order's workflow. */
 export function sagaOfFirstInput(input: unknown, ownId: string): SagaInstance<Order> {

@@ -1,8 +1,8 @@
-import type { Service } from '../platform/config.js';
-import { readCharge } from '../platform/downstream/charges.js';
-import type { ChargeStatus } from '../platform/downstream/charges.js';
-import type { SagaRef } from '../saga/model/index.js';
-import { keyOf } from '../workflows/order-saga.js';
+import type { Service } from '../platform/config.ts';
+import { readCharge } from '../platform/downstream/charges.ts';
+import type { ChargeStatus } from '../platform/downstream/charges.ts';
+import type { SagaRef } from '../saga/model/index.ts';
+import { keyOf } from '../workflows/order-saga.ts';
 
 /** Asks the payment service for an order's charge, as `readCharge` does. */
 export const readPayment = (

@@ -1,20 +1,20 @@
 /** Refunds as clients see them. */
-import { failureCodeOf, isLive, resolveOf, totalOf } from '../domain/money-facts.js';
-import { paymentWarning } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import type { Money, OtherRefund } from '../domain/order-money.js';
-import type { ReportedRefund } from '../domain/payment-contract.js';
-import type { Refund } from '../domain/refund.js';
-import { whyOwedAgain } from '../domain/resolve-covers.js';
-import { pendingSteps, withNotes } from '../saga/model/index.js';
-import { refundSaga } from '../workflows/refund-saga.js';
-import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.js';
-import type { RefundDocument, StepDocument, TemporalUi } from './documents.js';
-import { detailsOf } from './steps.js';
-import { withPayment } from './store/order-rows.js';
-import type { OrderRow } from './store/order-rows.js';
-import { moneyStepOf, refundIdOf, refundIdOfKey, refundStatusOf } from './store/refund-rows.js';
-import type { RefundRow } from './store/refund-rows.js';
+import { failureCodeOf, isLive, resolveOf, totalOf } from '../domain/money-facts.ts';
+import { paymentWarning } from '../domain/money-statement.ts';
+import { formatMoney } from '../domain/money.ts';
+import type { Money, OtherRefund } from '../domain/order-money.ts';
+import type { ReportedRefund } from '../domain/payment-contract.ts';
+import type { Refund } from '../domain/refund.ts';
+import { whyOwedAgain } from '../domain/resolve-covers.ts';
+import { pendingSteps, withNotes } from '../saga/model/index.ts';
+import { refundSaga } from '../workflows/refund-saga.ts';
+import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.ts';
+import type { RefundDocument, StepDocument, TemporalUi } from './documents.ts';
+import { detailsOf } from './steps.ts';
+import { withPayment } from './store/order-rows.ts';
+import type { OrderRow } from './store/order-rows.ts';
+import { moneyStepOf, refundIdOf, refundIdOfKey, refundStatusOf } from './store/refund-rows.ts';
+import type { RefundRow } from './store/refund-rows.ts';
 
 /** Shows a refund with the status of its own saga, from which a trigger also picks the type of its event. */
 export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument {

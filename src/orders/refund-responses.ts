@@ -1,7 +1,7 @@
-import type { Refund, RefundStatus } from '../domain/refund.js';
-import type { ProblemType } from '../platform/http/problem.js';
-import type { SagaOutcome } from '../saga/model/index.js';
-import type { StoredResponse } from '../saga/postgres/index.js';
+import type { Refund, RefundStatus } from '../domain/refund.ts';
+import type { ProblemType } from '../platform/http/problem.ts';
+import type { SagaOutcome } from '../saga/model/index.ts';
+import type { StoredResponse } from '../saga/postgres/index.ts';
 
 /** Stored responses contain these texts, so they never change. */
 export const REFUND_FAILED: ProblemType = {

@@ -1,12 +1,12 @@
-import { ORDER_REJECTED } from '../domain/added-steps.js';
-import { mintedAtMs } from '../domain/order-id.js';
-import type { Order } from '../domain/order.js';
-import { expiredReason, stepOf, unavailableReason } from '../saga/model/index.js';
-import type { SagaOutcome } from '../saga/model/index.js';
-import type { StoredResponse } from '../saga/postgres/index.js';
-import { orderSaga } from '../workflows/order-saga.js';
-import { detailsOf } from './steps.js';
-import type { ReportedStep } from './steps.js';
+import { ORDER_REJECTED } from '../domain/added-steps.ts';
+import { mintedAtMs } from '../domain/order-id.ts';
+import type { Order } from '../domain/order.ts';
+import { expiredReason, stepOf, unavailableReason } from '../saga/model/index.ts';
+import type { SagaOutcome } from '../saga/model/index.ts';
+import type { StoredResponse } from '../saga/postgres/index.ts';
+import { orderSaga } from '../workflows/order-saga.ts';
+import { detailsOf } from './steps.ts';
+import type { ReportedStep } from './steps.ts';
 
 interface OutcomeProblem {
   readonly slug: string;

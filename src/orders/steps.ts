@@ -1,10 +1,10 @@
-import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.js';
-import { paymentStepOf } from '../domain/money-facts.js';
-import { compensationOutcomeOf } from '../domain/money-statement.js';
-import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.js';
-import type { StepRecord } from '../saga/model/index.js';
-import type { SagaRow } from '../saga/postgres/index.js';
-import { orderSaga } from '../workflows/order-saga.js';
+import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.ts';
+import { paymentStepOf } from '../domain/money-facts.ts';
+import { compensationOutcomeOf } from '../domain/money-statement.ts';
+import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.ts';
+import type { StepRecord } from '../saga/model/index.ts';
+import type { SagaRow } from '../saga/postgres/index.ts';
+import { orderSaga } from '../workflows/order-saga.ts';
 
 /** What a row says about its steps. */
 export type NotedRow = Pick<SagaRow, 'id' | 'status' | 'plan' | 'steps' | 'stepNotes'>;

@@ -1,4 +1,4 @@
-import { workflowIdFor } from '../saga/internal/index.js';
+import { workflowIdFor } from '../saga/internal/index.ts';
 
 export const ORDER_WORKFLOW_PREFIX = 'order-';
 

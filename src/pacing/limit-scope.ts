@@ -2,7 +2,7 @@
  * Finds out which orders a service's limit is about. Timing cannot tell, because slowing down hides the calls that would
  * be served. But a service can limit only by what it gets, so the calls that got a 429 show it.
  */
-import type { Body } from '../platform/downstream/response.js';
+import type { Body } from '../platform/downstream/response.ts';
 
 /** A limit on up to this many tenants, customers or items is no limit on the other orders. */
 const MAX_SUBJECTS = 4;

@@ -9,10 +9,10 @@ import type {
   LogMetadata,
   WorkerOptions,
 } from '@temporalio/worker';
-import type { Service } from '../platform/config.js';
-import type { Limit, PacedService } from './paced-call.js';
-import { createThrottle } from './throttle.js';
-import type { PacingOptions, Throttle } from './throttle.js';
+import type { Service } from '../platform/config.ts';
+import type { Limit, PacedService } from './paced-call.ts';
+import { createThrottle } from './throttle.ts';
+import type { PacingOptions, Throttle } from './throttle.ts';
 
 /** The alerts and the dashboard find the queues by it. */
 const INFIX = '/overflow/';

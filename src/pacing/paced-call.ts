@@ -17,16 +17,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { AT_LIMIT } from '../domain/failing-calls.js';
-import { FAILURES } from '../domain/failures.js';
-import type { Service } from '../platform/config.js';
-import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.js';
-import type { ServiceResponse } from '../platform/downstream/response.js';
-import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.js';
-import type { Overflow } from '../saga/internal/index.js';
-import type { StepAttempt } from '../saga/model/index.js';
-import type { PacedCall } from './streaks.js';
-import type { Throttle } from './throttle.js';
+import { AT_LIMIT } from '../domain/failing-calls.ts';
+import { FAILURES } from '../domain/failures.ts';
+import type { Service } from '../platform/config.ts';
+import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.ts';
+import type { ServiceResponse } from '../platform/downstream/response.ts';
+import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.ts';
+import type { Overflow } from '../saga/internal/index.ts';
+import type { StepAttempt } from '../saga/model/index.ts';
+import type { PacedCall } from './streaks.ts';
+import type { Throttle } from './throttle.ts';
 
 /** How long a call waits for its turn in the worker, if it could also wait in the overflow queue. */
 const PATIENCE_MS = 1_000;

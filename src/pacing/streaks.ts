@@ -1,6 +1,6 @@
 /** Counts a service's 429s in a row, to tell a call that will be served later from one that never will. */
-import type { Subjects } from './limit-scope.js';
-import type { CallResult } from './rate-limiter.js';
+import type { Subjects } from './limit-scope.ts';
+import type { CallResult } from './rate-limiter.ts';
 
 /** This many 429s in a row are no bad luck. One call needs more, because it competes with those that are served. */
 const STALLED_AFTER = { service: 3, call: 10 };

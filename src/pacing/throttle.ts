@@ -5,11 +5,11 @@
  *
  * A first call needs a turn only while first calls yield, and only if the limit may be about it (`limit-scope.ts`).
  */
-import { createLimitScope, customerAmong } from './limit-scope.js';
-import { createRateLimiter } from './rate-limiter.js';
-import type { RateLimiter } from './rate-limiter.js';
-import { createStreaks } from './streaks.js';
-import type { PacedCall, Streaks } from './streaks.js';
+import { createLimitScope, customerAmong } from './limit-scope.ts';
+import { createRateLimiter } from './rate-limiter.ts';
+import type { RateLimiter } from './rate-limiter.ts';
+import { createStreaks } from './streaks.ts';
+import type { PacedCall, Streaks } from './streaks.ts';
 
 /** The priorities in the main limiter. A retry counts as a call that cannot queue. */
 const PRIORITIES = { cannotQueue: 2, queued: 1, canQueue: 0 };

@@ -1,13 +1,13 @@
-import type { Limits } from '../saga/model/index.js';
-import { readService } from './downstream/service.js';
-import type { Service } from './downstream/service.js';
-import { oversizedLibraryFiles } from './library-files.js';
-import { followInheritedFiles, followUrlFile } from './postgres/url-files.js';
-import { readConfig } from './read-config.js';
-import { fileFormOf, readSecretFile } from './secret-files.js';
-import { SETTINGS, usedByProcess } from './settings/index.js';
-import { ConfigError, readVariables } from './variables.js';
-import type { Credential, Environment, Names } from './variables.js';
+import type { Limits } from '../saga/model/index.ts';
+import { readService } from './downstream/service.ts';
+import type { Service } from './downstream/service.ts';
+import { oversizedLibraryFiles } from './library-files.ts';
+import { followInheritedFiles, followUrlFile } from './postgres/url-files.ts';
+import { readConfig } from './read-config.ts';
+import { fileFormOf, readSecretFile } from './secret-files.ts';
+import { SETTINGS, usedByProcess } from './settings/index.ts';
+import { ConfigError, readVariables } from './variables.ts';
+import type { Credential, Environment, Names } from './variables.ts';
 
 export { ConfigError };
 export type { Credential, Environment, Names, Service };

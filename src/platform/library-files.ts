@@ -1,6 +1,6 @@
 /** The certificates, keys and profiles that Temporal's SDK, OpenTelemetry and `pg` read by themselves, without a limit. */
-import { isTooLarge, TOO_LARGE } from './small-files.js';
-import type { Environment } from './variables.js';
+import { isTooLarge, TOO_LARGE } from './small-files.ts';
+import type { Environment } from './variables.ts';
 
 const PATH_VARIABLE =
   /^(?:TEMPORAL_(?:CONFIG_FILE|TLS_\w+_PATH)|OTEL_EXPORTER_OTLP_\w*(?:CERTIFICATE|CLIENT_KEY))$/;

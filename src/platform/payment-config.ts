@@ -1,10 +1,10 @@
-import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.js';
-import { readSection } from './settings/setting.js';
-import { ConfigError } from './variables.js';
-import type { Credential, Variables } from './variables.js';
+import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.ts';
+import { readSection } from './settings/setting.ts';
+import { ConfigError } from './variables.ts';
+import type { Credential, Variables } from './variables.ts';
 
-export { PAYMENT_CAPABILITIES } from './settings/services.js';
-export type { PaymentCapability } from './settings/services.js';
+export { PAYMENT_CAPABILITIES } from './settings/services.ts';
+export type { PaymentCapability } from './settings/services.ts';
 
 /** The default tokens of `npm start` and Docker Compose, which are public. */
 export const DEMO_TOKENS: ReadonlySet<string> = new Set(['demo-token', 'ops-token']);

@@ -1,9 +1,9 @@
 /** Builds the configuration from the table of settings, with the rules that involve more than one of them. */
-import { toService } from './downstream/service.js';
-import type { Service } from './downstream/service.js';
-import type { ShopService } from './downstream/shop-services.js';
-import { readPaymentConfig } from './payment-config.js';
-import { CLIENTS, COMMAND_LINE, ORDERS } from './settings/orders.js';
+import { toService } from './downstream/service.ts';
+import type { Service } from './downstream/service.ts';
+import type { ShopService } from './downstream/shop-services.ts';
+import { readPaymentConfig } from './payment-config.ts';
+import { CLIENTS, COMMAND_LINE, ORDERS } from './settings/orders.ts';
 import {
   DATABASES,
   LAUNCHER,
@@ -11,11 +11,11 @@ import {
   REVERSE_PROXY,
   TEMPORAL,
   TEMPORAL_SWITCHES,
-} from './settings/servers.js';
-import { DOWNSTREAM, SHOP_STEPS } from './settings/services.js';
-import { readSection } from './settings/setting.js';
-import { LOGS_AND_METRICS, TRACES } from './settings/telemetry.js';
-import type { Variables } from './variables.js';
+} from './settings/servers.ts';
+import { DOWNSTREAM, SHOP_STEPS } from './settings/services.ts';
+import { readSection } from './settings/setting.ts';
+import { LOGS_AND_METRICS, TRACES } from './settings/telemetry.ts';
+import type { Variables } from './variables.ts';
 
 /** Temporal Cloud allows 500 actions per second by default. Retries in an outage must leave room for the rest. */
 const CLOUD_ACTIVITIES_PER_SECOND = 150;

@@ -1,12 +1,12 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { reasonOf } from '../util/reason-of.js';
-import { configOfProcess } from './config.js';
-import type { Config } from './config.js';
-import { allowSlowHandshakes } from './handshake.js';
-import { createLogger } from './logger.js';
-import { requireNamedProvider } from './payment-config.js';
-import { urlWarnings } from './postgres/url.js';
-import { startTracing } from './tracing/start.js';
+import { reasonOf } from '../util/reason-of.ts';
+import { configOfProcess } from './config.ts';
+import type { Config } from './config.ts';
+import { allowSlowHandshakes } from './handshake.ts';
+import { createLogger } from './logger.ts';
+import { requireNamedProvider } from './payment-config.ts';
+import { urlWarnings } from './postgres/url.ts';
+import { startTracing } from './tracing/start.ts';
 
 /**
  * Sets up configuration, logging and tracing, and runs a process's main function. An error exits with one line and no

@@ -1,6 +1,6 @@
 /** The `_FILE` form of a secret variable, for the files that Docker, Kubernetes and systemd mount. */
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
-import { readSmallFile, TOO_LARGE } from './small-files.js';
+import { readSmallFile, TOO_LARGE } from './small-files.ts';
 
 /**
  * Matches secret variables by name, so that the token of a user's own service counts too. These URLs may hold a

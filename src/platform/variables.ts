@@ -1,6 +1,6 @@
 /** Reads environment variables by type, and collects what is wrong with them. */
 import { isIP } from 'node:net';
-import { readSecretFile } from './secret-files.js';
+import { readSecretFile } from './secret-files.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,4 +1,4 @@
-import type { Operation } from './faults.js';
+import type { Operation } from './faults.ts';
 
 /** A received call, whatever its result. */
 export interface Call {

@@ -1,10 +1,10 @@
 import type pg from 'pg';
-import { Problem } from '../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.js';
-import type { Compensated } from '../saga/participant/index.js';
-import { prepared } from '../saga/internal/index.js';
-import { inTransaction } from '../saga/postgres/index.js';
-import { SERVICE_PROBLEMS } from './problems.js';
+import { Problem } from '../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../platform/http/protocol-problems.ts';
+import type { Compensated } from '../saga/participant/index.ts';
+import { prepared } from '../saga/internal/index.ts';
+import { inTransaction } from '../saga/postgres/index.ts';
+import { SERVICE_PROBLEMS } from './problems.ts';
 
 export const KEY_REUSED = PROTOCOL_PROBLEMS['idempotency-key-reused'];
 

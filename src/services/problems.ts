@@ -1,5 +1,5 @@
-import type { ProblemType } from '../platform/http/problem.js';
-import { problemTypes } from '../platform/http/protocol-problems.js';
+import type { ProblemType } from '../platform/http/problem.ts';
+import { problemTypes } from '../platform/http/protocol-problems.ts';
 
 /** The problems of both services, in addition to the protocol's. */
 export const SERVICE_PROBLEMS = problemTypes({

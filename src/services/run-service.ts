@@ -1,14 +1,14 @@
 import type { FastifyBaseLogger } from 'fastify';
-import type { Config } from '../platform/config.js';
-import { callService } from '../platform/downstream/client.js';
-import type { Service } from '../platform/downstream/service.js';
-import { HANDSHAKE_TIMEOUT_MS } from '../platform/handshake.js';
-import type { HttpApp } from '../platform/http/app.js';
-import { isLoopback } from '../platform/http/local-host.js';
-import { serve } from '../platform/http/serve.js';
-import { createPool } from '../platform/postgres/pool.js';
-import { runProcess } from '../platform/run-process.js';
-import type { ServiceDeps } from './service-app.js';
+import type { Config } from '../platform/config.ts';
+import { callService } from '../platform/downstream/client.ts';
+import type { Service } from '../platform/downstream/service.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../platform/handshake.ts';
+import type { HttpApp } from '../platform/http/app.ts';
+import { isLoopback } from '../platform/http/local-host.ts';
+import { serve } from '../platform/http/serve.ts';
+import { createPool } from '../platform/postgres/pool.ts';
+import { runProcess } from '../platform/run-process.ts';
+import type { ServiceDeps } from './service-app.ts';
 
 /** A call holds a connection for a few milliseconds, so this allows thousands of calls per second. */
 const POOL_SIZE = 20;

@@ -1,5 +1,5 @@
 import { Type } from 'typebox';
-import { ORDER_LIMITS } from '../domain/limits.js';
+import { ORDER_LIMITS } from '../domain/limits.ts';
 
 /** Rejects unknown fields, so that a misspelled field is an error and does not get a default. */
 export const closed = { additionalProperties: false } as const;

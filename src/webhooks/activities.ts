@@ -1,9 +1,9 @@
 import { activityInfo, cancelled } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import type { WebhookActivities } from '../workflows/deliver-webhook.js';
-import { attempt } from './attempt.js';
-import type { Sender } from './attempt.js';
-import { withJitter } from './backoff.js';
+import type { WebhookActivities } from '../workflows/deliver-webhook.ts';
+import { attempt } from './attempt.ts';
+import type { Sender } from './attempt.ts';
+import { withJitter } from './backoff.ts';
 
 const MAX_SLOT_WAIT_MS = 30_000;
 

@@ -1,5 +1,5 @@
-import { retryAfterMs } from '../platform/http/retry-after.js';
-import { MAX_RETRY_DELAY_MS } from '../workflows/deliver-webhook.js';
+import { retryAfterMs } from '../platform/http/retry-after.ts';
+import { MAX_RETRY_DELAY_MS } from '../workflows/deliver-webhook.ts';
 
 const FIRST_DELAY_MS = 5_000;
 

@@ -1,7 +1,7 @@
 /** Deliveries as a tenant sees them. */
 import type pg from 'pg';
-import type { EventType } from './endpoints.js';
-import { GRACE, RETENTION } from './queue.js';
+import type { EventType } from './endpoints.ts';
+import { GRACE, RETENTION } from './queue.ts';
 
 export const DELIVERY_STATUSES = ['pending', 'succeeded', 'failed'] as const;
 

@@ -1,10 +1,10 @@
 /** Polls the outbox and makes first attempts. Temporal sees only the deliveries that must be retried. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { attempt } from './attempt.js';
-import type { Sender } from './attempt.js';
-import type { TakenDelivery } from './queue.js';
-import type { StartRetries } from './retries.js';
-import { SLOTS_WHILE_FAILING } from './slots.js';
+import { attempt } from './attempt.ts';
+import type { Sender } from './attempt.ts';
+import type { TakenDelivery } from './queue.ts';
+import type { StartRetries } from './retries.ts';
+import { SLOTS_WHILE_FAILING } from './slots.ts';
 
 /** A poll that fills an endpoint's slots suggests a backlog. The pause doubles while polls find nothing. */
 const BACKLOG_POLL_MS = 25;

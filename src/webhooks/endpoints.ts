@@ -1,8 +1,8 @@
 /** A tenant's webhook endpoints in Postgres. */
 import { randomBytes } from 'node:crypto';
 import type pg from 'pg';
-import { inTransaction } from '../saga/postgres/index.js';
-import { newSecret } from './signature.js';
+import { inTransaction } from '../saga/postgres/index.ts';
+import { newSecret } from './signature.ts';
 
 /** Triggers write the events of a saga's own state, and `src/orders/mirror/money-events.ts` those of the provider's. */
 export const EVENT_TYPES = [

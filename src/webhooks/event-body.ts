@@ -1,12 +1,12 @@
-import { documentOfRow } from '../orders/documents.js';
-import type { TemporalUi } from '../orders/documents.js';
-import { documentOfRefund } from '../orders/refund-documents.js';
-import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.js';
-import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.js';
-import { WORKFLOW_NOTE } from '../saga/internal/index.js';
-import type { Limits } from '../saga/model/index.js';
-import type { Columns } from '../saga/postgres/index.js';
-import type { PendingDelivery, Query } from './queue.js';
+import { documentOfRow } from '../orders/documents.ts';
+import type { TemporalUi } from '../orders/documents.ts';
+import { documentOfRefund } from '../orders/refund-documents.ts';
+import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.ts';
+import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.ts';
+import { WORKFLOW_NOTE } from '../saga/internal/index.ts';
+import type { Limits } from '../saga/model/index.ts';
+import type { Columns } from '../saga/postgres/index.ts';
+import type { PendingDelivery, Query } from './queue.ts';
 
 /** A saga that writes an event has gone on, although the reconciler may not have cleared its workflow's error yet. */
 const readSnapshot = (table: string, columns: string): string => `

@@ -1,5 +1,5 @@
 /** The one definition of a failing endpoint, for the metric and for `doctor`. */
-import type { Query } from './queue.js';
+import type { Query } from './queue.ts';
 
 /** `failing`: the last attempt for one of its event types failed, within a day. `disabled`: it returned 410. */
 export const ENDPOINT_FAULTS = ['failing', 'disabled'] as const;

@@ -1,5 +1,5 @@
 /** The SQL that chooses which queued deliveries get their first attempt next. */
-import { SLOTS_PER_ENDPOINT, SLOTS_WHILE_FAILING } from './slots.js';
+import { SLOTS_PER_ENDPOINT, SLOTS_WHILE_FAILING } from './slots.ts';
 
 export const QUEUED = `status = 'pending' and overdue_at is null`;
 export const STARTED = `status = 'pending' and overdue_at is not null`;

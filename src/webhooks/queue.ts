@@ -1,11 +1,11 @@
 /** The workers' statements on deliveries. They serve all tenants, and any number of workers may run them at once. */
 import type pg from 'pg';
-import type { Queryable } from '../util/queryable.js';
-import { MAX_RETRY_DELAY_MS } from '../workflows/deliver-webhook.js';
-import type { DeliveryRef } from '../workflows/deliver-webhook.js';
-import { EVENT_TYPES } from './endpoints.js';
-import { FAILING_AFTER, has, NEXT_DELIVERIES, QUEUED, STARTED } from './next-deliveries.js';
-import type { Attempt } from './send.js';
+import type { Queryable } from '../util/queryable.ts';
+import { MAX_RETRY_DELAY_MS } from '../workflows/deliver-webhook.ts';
+import type { DeliveryRef } from '../workflows/deliver-webhook.ts';
+import { EVENT_TYPES } from './endpoints.ts';
+import { FAILING_AFTER, has, NEXT_DELIVERIES, QUEUED, STARTED } from './next-deliveries.ts';
+import type { Attempt } from './send.ts';
 
 export type Query = <Row extends pg.QueryResultRow>(
   sql: string,

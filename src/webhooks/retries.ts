@@ -2,10 +2,10 @@
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import pLimit from 'p-limit';
-import { ORDER_ID_ATTRIBUTE } from '../domain/order.js';
-import { withinTimeLimit } from '../saga/internal/temporal.js';
-import type { DeliveryRef, deliverWebhook } from '../workflows/deliver-webhook.js';
-import type { TakenDelivery } from './queue.js';
+import { ORDER_ID_ATTRIBUTE } from '../domain/order.ts';
+import { withinTimeLimit } from '../saga/internal/temporal.ts';
+import type { DeliveryRef, deliverWebhook } from '../workflows/deliver-webhook.ts';
+import type { TakenDelivery } from './queue.ts';
 
 const START_TIMEOUT_MS = 3_000;
 const CONCURRENT_STARTS = 10;

@@ -4,12 +4,12 @@ import http from 'node:http';
 import https from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { finished } from 'node:stream';
-import { VERSION } from '../platform/version.js';
-import { maskCredentials } from './credentials.js';
-import { signedHeaders } from './signature.js';
-import type { Message } from './signature.js';
-import { PRIVATE_TARGET, publicAddressesOf } from './targets.js';
-import type { TargetPolicy } from './targets.js';
+import { VERSION } from '../platform/version.ts';
+import { maskCredentials } from './credentials.ts';
+import { signedHeaders } from './signature.ts';
+import type { Message } from './signature.ts';
+import { PRIVATE_TARGET, publicAddressesOf } from './targets.ts';
+import type { TargetPolicy } from './targets.ts';
 
 const TIMEOUT_MS = 15_000;
 const MAX_HEADER_BYTES = 1024 * 1024;

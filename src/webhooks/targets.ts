@@ -2,7 +2,7 @@
 import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
-import { embeddedIpv4, isatapIpv4 } from './embedded-ipv4.js';
+import { embeddedIpv4, isatapIpv4 } from './embedded-ipv4.ts';
 
 /** Returns no addresses if the name does not resolve. */
 export type Resolve = (hostname: string) => Promise<readonly string[]>;

@@ -1,8 +1,8 @@
 import { Client } from '@temporalio/client';
 import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { NativeConnection } from '@temporalio/worker';
-import { clientInterceptors } from '../platform/temporal/connect.js';
-import type { StepExecution } from '../saga/model/index.js';
+import { clientInterceptors } from '../platform/temporal/connect.ts';
+import type { StepExecution } from '../saga/model/index.ts';
 
 /**
  * A start that fails after this long most likely met a silent connection, which the SDK notices only after 45 s.

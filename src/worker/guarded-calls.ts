@@ -1,11 +1,11 @@
 import { activityInfo, ApplicationFailure, log } from '@temporalio/activity';
-import type { Activities } from '../activities/index.js';
-import type { CallGuard, Stop } from '../orders/mirror/call-guard.js';
-import type { MoneyCall } from '../orders/store/held-calls.js';
-import { refundIdOfKey } from '../orders/store/refund-rows.js';
-import { isPending } from '../saga/model/index.js';
-import type { StepAttempt } from '../saga/model/index.js';
-import { within } from '../util/within.js';
+import type { Activities } from '../activities/index.ts';
+import type { CallGuard, Stop } from '../orders/mirror/call-guard.ts';
+import type { MoneyCall } from '../orders/store/held-calls.ts';
+import { refundIdOfKey } from '../orders/store/refund-rows.ts';
+import { isPending } from '../saga/model/index.ts';
+import type { StepAttempt } from '../saga/model/index.ts';
+import { within } from '../util/within.ts';
 
 /** The attempt's result must reach Temporal in time. A slower write goes on by itself. */
 const NOTE_WAIT_MS = 200;

@@ -1,14 +1,14 @@
 /** Runs the worker as its own process. */
 import type { FastifyBaseLogger } from 'fastify';
-import { createHttpApp, unavailable } from '../platform/http/app.js';
-import type { HttpApp } from '../platform/http/app.js';
-import { sendProblem } from '../platform/http/problem.js';
-import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.js';
-import { addStartupRoute } from '../platform/http/startup-route.js';
-import { addMetricsRoute } from '../platform/metrics/route.js';
-import { runProcess } from '../platform/run-process.js';
-import { createOrderWorker } from './worker.js';
-import type { OrderWorker } from './worker.js';
+import { createHttpApp, unavailable } from '../platform/http/app.ts';
+import type { HttpApp } from '../platform/http/app.ts';
+import { sendProblem } from '../platform/http/problem.ts';
+import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.ts';
+import { addStartupRoute } from '../platform/http/startup-route.ts';
+import { addMetricsRoute } from '../platform/metrics/route.ts';
+import { runProcess } from '../platform/run-process.ts';
+import { createOrderWorker } from './worker.ts';
+import type { OrderWorker } from './worker.ts';
 
 await runProcess('worker', async (config, logger) => {
   const worker = createOrderWorker(config, logger);

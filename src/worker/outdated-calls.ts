@@ -1,6 +1,6 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import { OUTDATED_RUN } from '../saga/internal/index.js';
+import { OUTDATED_RUN } from '../saga/internal/index.ts';
 
 const CALLS = ['chargePayment', 'reserveInventory', 'refundPayment', 'releaseInventory'];
 

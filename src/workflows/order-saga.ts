@@ -1,17 +1,17 @@
-import type { Activities } from '../activities/index.js';
+import type { Activities } from '../activities/index.ts';
 import {
   declaredNameOf,
   DEFAULT_STEP_WAIT_SECONDS,
   ORDER_REJECTED,
-} from '../domain/added-steps.js';
-import { FAILURES } from '../domain/failures.js';
-import { isOnlyHeld, sagaMoneyStatement } from '../domain/money-statement.js';
-import { formatMoney } from '../domain/money.js';
-import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.js';
-import type { Order } from '../domain/order.js';
-import { defineSaga, stepKeys } from '../saga/model/index.js';
-import type { StepLabels, StepRecord } from '../saga/model/index.js';
-import type { Saga, TypedSaga } from '../saga/workflow/index.js';
+} from '../domain/added-steps.ts';
+import { FAILURES } from '../domain/failures.ts';
+import { isOnlyHeld, sagaMoneyStatement } from '../domain/money-statement.ts';
+import { formatMoney } from '../domain/money.ts';
+import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.ts';
+import type { Order } from '../domain/order.ts';
+import { defineSaga, stepKeys } from '../saga/model/index.ts';
+import type { StepLabels, StepRecord } from '../saga/model/index.ts';
+import type { Saga, TypedSaga } from '../saga/workflow/index.ts';
 
 const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amountMinor, currency);
 

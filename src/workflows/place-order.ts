@@ -1,8 +1,8 @@
-import type { Order } from '../domain/order.js';
-import { openSaga } from '../saga/workflow/index.js';
-import type { SagaOutcome, SagaStart } from '../saga/workflow/index.js';
-import { keyOf, orderSaga } from './order-saga.js';
-import type { OrderSaga } from './order-saga.js';
+import type { Order } from '../domain/order.ts';
+import { openSaga } from '../saga/workflow/index.ts';
+import type { SagaOutcome, SagaStart } from '../saga/workflow/index.ts';
+import { keyOf, orderSaga } from './order-saga.ts';
+import type { OrderSaga } from './order-saga.ts';
 
 /**
  * Charges, then reserves. Each step is one activity with its own idempotency key.

@@ -1,11 +1,11 @@
-import type { Activities } from '../activities/index.js';
-import { FAILURES } from '../domain/failures.js';
-import { formatMoney } from '../domain/money.js';
-import { itemsInWords } from '../domain/order.js';
-import { returnsGoods } from '../domain/refund.js';
-import type { Refund } from '../domain/refund.js';
-import { defineForwardSaga } from '../saga/model/index.js';
-import { keyOf } from './order-saga.js';
+import type { Activities } from '../activities/index.ts';
+import { FAILURES } from '../domain/failures.ts';
+import { formatMoney } from '../domain/money.ts';
+import { itemsInWords } from '../domain/order.ts';
+import { returnsGoods } from '../domain/refund.ts';
+import type { Refund } from '../domain/refund.ts';
+import { defineForwardSaga } from '../saga/model/index.ts';
+import { keyOf } from './order-saga.ts';
 
 const amountOf = ({ amountMinor, currency }: Refund): string => formatMoney(amountMinor, currency);
 

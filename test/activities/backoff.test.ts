@@ -4,11 +4,11 @@ import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import * as fc from 'fast-check';
-import { unknownOutcome } from '../../src/activities/call-failures.js';
-import type { TimedResponse } from '../../src/activities/call-failures.js';
-import { maxBackoffMs } from '../../src/saga/common/index.js';
-import type { StepContext } from '../../src/saga/common/index.js';
-import { runAttempt } from '../../src/saga/worker/attempt.js';
+import { unknownOutcome } from '../../src/activities/call-failures.ts';
+import type { TimedResponse } from '../../src/activities/call-failures.ts';
+import { maxBackoffMs } from '../../src/saga/common/index.ts';
+import type { StepContext } from '../../src/saga/common/index.ts';
+import { runAttempt } from '../../src/saga/worker/attempt.ts';
 
 const SILENT = { logger: new DefaultLogger('ERROR', () => undefined) };
 const CALL = { path: '/charges', key: 'ORD-1:pay' };

@@ -4,11 +4,11 @@ import { text } from 'node:stream/consumers';
 import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { shopStepActivities } from '../../src/activities/checks-and-steps.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { anOrder } from '../support/orders.js';
+import { shopStepActivities } from '../../src/activities/checks-and-steps.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { anOrder } from '../support/orders.ts';
 
 const stepKey = 'ORD-1:own';
 const CALL = { key: stepKey, orderId: 'ORD-1', name: 'own' };

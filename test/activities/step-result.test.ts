@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { postStep } from '../../src/activities/downstream.js';
-import type { Charge } from '../../src/activities/payment.js';
-import type { Body } from '../../src/platform/downstream/response.js';
-import { pending } from '../../src/saga/model/index.js';
-import type { OrderSaga } from '../../src/workflows/order-saga.js';
-import { startServer } from '../support/local-server.js';
-import { startStandIn } from '../support/stand-in.js';
+import { postStep } from '../../src/activities/downstream.ts';
+import type { Charge } from '../../src/activities/payment.ts';
+import type { Body } from '../../src/platform/downstream/response.ts';
+import { pending } from '../../src/saga/model/index.ts';
+import type { OrderSaga } from '../../src/workflows/order-saga.ts';
+import { startServer } from '../support/local-server.ts';
+import { startStandIn } from '../support/stand-in.ts';
 
 function pickTaxId({ taxId }: Body) {
   if (typeof taxId !== 'string') throw new Error('it lacks "taxId"');

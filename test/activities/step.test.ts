@@ -10,12 +10,12 @@ import {
 } from '@temporalio/common';
 import { defaultActivityInfo, MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { createActivities } from '../../src/activities/index.js';
-import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
-import type { StepContext, StepRecord } from '../../src/saga/common/index.js';
-import { stepInterceptor } from '../../src/saga/worker/step-interceptor.js';
-import type { OrderRow } from '../../src/orders/store/order-rows.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
+import { createActivities } from '../../src/activities/index.ts';
+import { createOverflowQueues } from '../../src/pacing/overflow-queues.ts';
+import type { StepContext, StepRecord } from '../../src/saga/common/index.ts';
+import { stepInterceptor } from '../../src/saga/worker/step-interceptor.ts';
+import type { OrderRow } from '../../src/orders/store/order-rows.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
 
 const CHARGE = {
   key: 'ORD-1:pay',

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { pino } from 'pino';
-import { createAuthentication } from '../../src/api/hooks/auth.js';
-import type { RateLimits } from '../../src/api/hooks/rate-limits.js';
-import type { StoredTokens } from '../../src/api/hooks/stored-tokens.js';
-import { ConfigError } from '../../src/platform/config.js';
-import { createHttpApp } from '../../src/platform/http/app.js';
+import { createAuthentication } from '../../src/api/hooks/auth.ts';
+import type { RateLimits } from '../../src/api/hooks/rate-limits.ts';
+import type { StoredTokens } from '../../src/api/hooks/stored-tokens.ts';
+import { ConfigError } from '../../src/platform/config.ts';
+import { createHttpApp } from '../../src/platform/http/app.ts';
 
 describe('authentication', () => {
   it('fails at startup if two tenants have the same token', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { createRandom } from '../support/random.js';
-import { findCardNumber, isCardNumber } from '../../src/api/hooks/card-data.js';
-import type { JsonPath } from '../../src/api/hooks/card-data.js';
-import { SEED } from '../support/seed.js';
+import { createRandom } from '../support/random.ts';
+import { findCardNumber, isCardNumber } from '../../src/api/hooks/card-data.ts';
+import type { JsonPath } from '../../src/api/hooks/card-data.ts';
+import { SEED } from '../support/seed.ts';
 
 /** Numbers that the networks publish for tests. */
 const CARDS = [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { STEP_EXECUTIONS } from '../../src/saga/common/protocol.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { STEP_EXECUTIONS } from '../../src/saga/common/protocol.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const DECLINED = { ...A_BODY, paymentMethod: 'pm_no_funds' };
 const SOLD_OUT = { ...A_BODY, items: ['BOOK', 'GONE'].map((sku) => ({ sku, quantity: 1 })) };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClientStore } from '../../src/platform/client-store.js';
-import type { Client, ClientStore } from '../../src/platform/client-store.js';
-import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
-import { until } from '../support/until.js';
-import { startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { createClientStore } from '../../src/platform/client-store.ts';
+import type { Client, ClientStore } from '../../src/platform/client-store.ts';
+import { digestOfToken, mintToken } from '../../src/platform/tokens.ts';
+import { until } from '../support/until.ts';
+import { startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const UNDO = { step: 'payment', who: 'ada', why: 'repaired' };
 const NOWHERE = '/orders/ORD-0123456789abcdef0123456789abcdef';

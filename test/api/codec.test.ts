@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { parseConfig } from '../../src/platform/config.js';
-import { startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { parseConfig } from '../../src/platform/config.ts';
+import { startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 const PLAIN = {

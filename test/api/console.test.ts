@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Server } from 'node:http';
-import { built } from '../support/build.js';
-import { startServer } from '../support/local-server.js';
-import { startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { built } from '../support/build.ts';
+import { startServer } from '../support/local-server.ts';
+import { startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 const FAULT = { operation: 'charge', fault: 'hold' };
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { mock } from 'node:test';
-import { createEventStream } from '../../src/api/orders/event-stream.js';
-import { createEventStreams } from '../../src/api/orders/event-streams.js';
-import { until } from '../support/until.js';
+import { createEventStream } from '../../src/api/orders/event-stream.ts';
+import { createEventStreams } from '../../src/api/orders/event-streams.ts';
+import { until } from '../support/until.ts';
 
 const eventOf = (n: number, isFinal = false) => ({ id: String(n), text: `id: ${n}\n\n`, isFinal });
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { DEFAULT_MAX_AMOUNT, ORDER_LIMITS } from '../../src/domain/limits.js';
-import { fingerprint } from '../../src/saga/client/start/fingerprint.js';
-import { createOrderReader } from '../../src/orders/store/orders.js';
-import { LIMITS } from '../support/orders.js';
-import { openPool } from '../support/postgres.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack, Post } from './stack.js';
+import { DEFAULT_MAX_AMOUNT, ORDER_LIMITS } from '../../src/domain/limits.ts';
+import { fingerprint } from '../../src/saga/client/start/fingerprint.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
+import { LIMITS } from '../support/orders.ts';
+import { openPool } from '../support/postgres.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack, Post } from './stack.ts';
 
 const ITEMS = [{ sku: 'BOOK', quantity: 10 }];
 const CLEAN = { userId: 'u1', amount: 1_999, currency: 'USD', items: ITEMS };

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { OrderSaga, OrderSagaError } from '../../src/client/index.js';
-import { orderWorkflowId } from '../../src/orders/workflow-id.js';
-import { loseWorkflow } from '../support/background.js';
-import { expireRecord, forgetKey, loseRecord } from '../support/records.js';
-import { storeSecondOrder } from './shared-key.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { OrderSaga, OrderSagaError } from '../../src/client/index.ts';
+import { orderWorkflowId } from '../../src/orders/workflow-id.ts';
+import { loseWorkflow } from '../support/background.ts';
+import { expireRecord, forgetKey, loseRecord } from '../support/records.ts';
+import { storeSecondOrder } from './shared-key.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const MAX_AMOUNT = 5_000;
 const WAIT = { prefer: 'wait=60' };

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { builtInSteps } from '../support/added-steps.js';
-import { loseWorkflow, untilClosed } from '../support/background.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
-import { workflowBundle } from '../support/workflow-bundle.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { builtInSteps } from '../support/added-steps.ts';
+import { loseWorkflow, untilClosed } from '../support/background.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { until } from '../support/until.ts';
+import { workflowBundle } from '../support/workflow-bundle.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 describe('GET /orders/{orderId}', () => {
   let api: ApiStack;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { loseRecord, loseRows } from '../support/records.js';
-import { until } from '../support/until.js';
-import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { loseRecord, loseRows } from '../support/records.ts';
+import { until } from '../support/until.ts';
+import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 const SOLD_OUT = { ...A_BODY, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 

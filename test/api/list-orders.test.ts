@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { mintOrderId } from '../../src/domain/order-id.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { workflowIdFor } from '../../src/saga/internal/index.js';
-import { createOrderLists } from '../../src/orders/store/order-lists.js';
-import type { ListFilter } from '../../src/orders/store/order-lists.js';
-import { LIMITS } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import { loseRecord } from '../support/records.js';
-import { startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { mintOrderId } from '../../src/domain/order-id.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { workflowIdFor } from '../../src/saga/internal/index.ts';
+import { createOrderLists } from '../../src/orders/store/order-lists.ts';
+import type { ListFilter } from '../../src/orders/store/order-lists.ts';
+import { LIMITS } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import { loseRecord } from '../support/records.ts';
+import { startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 interface Stored {
   readonly userId?: string;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.js';
-import { createOrderReader } from '../../src/orders/store/orders.js';
-import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
+import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 describe('the metrics of open orders', () => {
   let database: TestDatabase;

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { InjectOptions } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import { A_BODY } from './stack.js';
+import { A_BODY } from './stack.ts';
 
 export type Operation = OpenAPIV3_1.OperationObject & {
   readonly operationId: string;

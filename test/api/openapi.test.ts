@@ -4,21 +4,21 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import type { InjectOptions } from 'fastify';
 import Mocha from 'mocha';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import type { TcpProxy } from '../support/tcp-proxy.js';
-import { ALL_PROBLEMS } from '../../src/api/problems.js';
-import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { STEP_NAMES } from '../../src/workflows/order-saga.js';
-import { isAddedProblem } from '../support/added-steps.js';
-import { openPool } from '../support/postgres.js';
-import { proxyTo } from '../support/proxy-to.js';
-import { forgetKey } from '../support/records.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
-import { as, BODIES, operationsOf, schemesOf, validRequest } from './openapi-requests.js';
-import type { Operation } from './openapi-requests.js';
-import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import type { TcpProxy } from '../support/tcp-proxy.ts';
+import { ALL_PROBLEMS } from '../../src/api/problems.ts';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { STEP_NAMES } from '../../src/workflows/order-saga.ts';
+import { isAddedProblem } from '../support/added-steps.ts';
+import { openPool } from '../support/postgres.ts';
+import { proxyTo } from '../support/proxy-to.ts';
+import { forgetKey } from '../support/records.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { until } from '../support/until.ts';
+import { as, BODIES, operationsOf, schemesOf, validRequest } from './openapi-requests.ts';
+import type { Operation } from './openapi-requests.ts';
+import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 /** Any request can get these from Node's parser or from a bug. test/platform/http covers them. */
 const OF_ANY_REQUEST = [

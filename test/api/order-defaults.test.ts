@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { createDefaultsCheck } from '../../src/api/orders/order-defaults.js';
-import { parseConfig } from '../../src/platform/config.js';
-import type { Environment } from '../../src/platform/config.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { openPool } from '../support/postgres.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { createDefaultsCheck } from '../../src/api/orders/order-defaults.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import type { Environment } from '../../src/platform/config.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { openPool } from '../support/postgres.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 describe('the defaults of an order', () => {
   let payment: LocalServer;

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { DEADLINE_ERROR } from '../../src/saga/common/index.js';
-import { builtInSteps } from '../support/added-steps.js';
-import { eventsOf } from '../support/order-runs.js';
-import { until } from '../support/until.js';
-import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import type { OrderDocument } from '../../src/orders/documents.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { DEADLINE_ERROR } from '../../src/saga/common/index.ts';
+import { builtInSteps } from '../support/added-steps.ts';
+import { eventsOf } from '../support/order-runs.ts';
+import { until } from '../support/until.ts';
+import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const SECRET = 'whsec_test';
 const FULL = {

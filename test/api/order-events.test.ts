@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
 import type pg from 'pg';
-import { openEvents } from '../support/event-stream.js';
-import type { ReceivedStream } from '../support/event-stream.js';
-import { openPool } from '../support/postgres.js';
-import { until } from '../support/until.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { openEvents } from '../support/event-stream.ts';
+import type { ReceivedStream } from '../support/event-stream.ts';
+import { openPool } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 const HELD = { body: { ...A_BODY, paymentMethod: 'pm_hold' } };
 

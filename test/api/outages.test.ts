@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { keyedRequests } from '../../src/orders/metrics.js';
+import { keyedRequests } from '../../src/orders/metrics.ts';
 import { randomUUID } from 'node:crypto';
-import type { TcpProxy } from '../support/tcp-proxy.js';
-import { digestOf } from '../../src/saga/internal/index.js';
-import { builtInSteps } from '../support/added-steps.js';
-import { openPool } from '../support/postgres.js';
-import { proxyTo } from '../support/proxy-to.js';
-import { loseRecord } from '../support/records.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
-import { storeSecondOrder } from './shared-key.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import type { TcpProxy } from '../support/tcp-proxy.ts';
+import { digestOf } from '../../src/saga/internal/index.ts';
+import { builtInSteps } from '../support/added-steps.ts';
+import { openPool } from '../support/postgres.ts';
+import { proxyTo } from '../support/proxy-to.ts';
+import { loseRecord } from '../support/records.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { until } from '../support/until.ts';
+import { storeSecondOrder } from './shared-key.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 /** 100 requests call Temporal at once, 100 more get a slot when those time out, and the rest get none in time. */
 const CROWD = 250;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createWaiting } from '../../src/saga/client/start/waiting.js';
-import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
-import type { KeyedRequest, Records } from '../../src/saga/postgres/records.js';
-import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
-import { openPool } from '../support/postgres.js';
-import { startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { createWaiting } from '../../src/saga/client/start/waiting.ts';
+import type { OutcomeFeed } from '../../src/saga/postgres/index.ts';
+import type { KeyedRequest, Records } from '../../src/saga/postgres/records.ts';
+import type { Notice } from '../../src/saga/postgres/outcome-feed.ts';
+import { openPool } from '../support/postgres.ts';
+import { startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const CLIENTS = 100;
 const CONNECTIONS = 5;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { PlaceOrderBody } from '../../src/api/schemas/place-order.js';
-import { until } from '../support/until.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { PlaceOrderBody } from '../../src/api/schemas/place-order.ts';
+import { until } from '../support/until.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const LOCATION = /^\/orders\/ORD-[0-9a-f]{32}$/;
 

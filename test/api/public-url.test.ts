@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { InjectOptions, LightMyRequestResponse } from 'fastify';
-import { urlCleaner } from '../../src/api/hooks/clean-url.js';
-import { built } from '../support/build.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { urlCleaner } from '../../src/api/hooks/clean-url.ts';
+import { built } from '../support/build.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 const PUBLIC_URL = 'https://example.com/shop';
 const PROXY = '10.1.2.3';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { OrderSaga } from '../../src/client/index.js';
-import { command, jsonOf } from '../cli/command.js';
-import { ROOT } from '../support/build.js';
-import { blocksOf } from '../support/shell.js';
-import { insertOrder } from '../webhooks/support.js';
-import { startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import { command, jsonOf } from '../cli/command.ts';
+import { ROOT } from '../support/build.ts';
+import { blocksOf } from '../support/shell.ts';
+import { insertOrder } from '../webhooks/support.ts';
+import { startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 const RECIPE = /^## Pull changes$[^]*?^## /m.exec(readFileSync(join(ROOT, 'docs/api.md'), 'utf8'));
 

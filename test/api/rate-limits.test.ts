@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createCounter } from '../../src/api/hooks/rate-limits.js';
-import { Problem } from '../../src/platform/http/problem.js';
-import { createClientStore } from '../../src/platform/client-store.js';
-import { digestOfToken, mintToken } from '../../src/platform/tokens.js';
-import { until } from '../support/until.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { createCounter } from '../../src/api/hooks/rate-limits.ts';
+import { Problem } from '../../src/platform/http/problem.ts';
+import { createClientStore } from '../../src/platform/client-store.ts';
+import { digestOfToken, mintToken } from '../../src/platform/tokens.ts';
+import { until } from '../support/until.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const PER_MINUTE = 5;
 const NOWHERE = '/orders/ORD-0123456789abcdef0123456789abcdef';

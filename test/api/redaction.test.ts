@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { command } from '../cli/command.js';
-import { boundRefunds, orderStore } from '../support/orders.js';
-import { loseRecord } from '../support/records.js';
-import { resetToStart } from '../support/reset.js';
-import { until } from '../support/until.js';
-import { insertOrder } from '../webhooks/support.js';
-import { as } from './openapi-requests.js';
-import { REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { command } from '../cli/command.ts';
+import { boundRefunds, orderStore } from '../support/orders.ts';
+import { loseRecord } from '../support/records.ts';
+import { resetToStart } from '../support/reset.ts';
+import { until } from '../support/until.ts';
+import { insertOrder } from '../webhooks/support.ts';
+import { as } from './openapi-requests.ts';
+import { REFUND_AMOUNTS, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 /** Every personal value of these tests contains it. */
 const MARK = 'zq-private';

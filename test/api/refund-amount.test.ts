@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { OrderSaga } from '../../src/client/index.js';
-import { fingerprint } from '../../src/saga/client/start/fingerprint.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiResponse, ApiStack } from './stack.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import { fingerprint } from '../../src/saga/client/start/fingerprint.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiResponse, ApiStack } from './stack.ts';
 
 const ORDER = { ...A_BODY, items: [{ sku: 'MUG', quantity: 3 }] };
 const ONE_UNIT = { restock: true, items: [{ sku: 'MUG', quantity: 1 }] };

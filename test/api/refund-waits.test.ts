@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { OrderSaga } from '../../src/client/index.js';
-import { listenForOutcomes } from '../../src/saga/postgres/index.js';
-import { command } from '../cli/command.js';
-import { until } from '../support/until.js';
-import { REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import { listenForOutcomes } from '../../src/saga/postgres/index.ts';
+import { command } from '../cli/command.ts';
+import { until } from '../support/until.ts';
+import { REFUND_AMOUNTS, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 describe('the wait for a refund', () => {
   let api: ApiStack;

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http2';
 import type { ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { until } from '../support/until.js';
-import { startApi } from './stack.js';
+import { until } from '../support/until.ts';
+import { startApi } from './stack.ts';
 
 describe('/readyz', () => {
   for (const code of [7, 16]) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
-import { startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 describe('what the API reveals about a request', () => {
   let api: ApiStack;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { pino } from 'pino';
-import { createAuthentication } from '../../src/api/hooks/auth.js';
-import { createRateLimits } from '../../src/api/hooks/rate-limits.js';
-import { enforcePolicies } from '../../src/api/hooks/route-policy.js';
-import type { RoutePolicy } from '../../src/api/hooks/route-policy.js';
-import { createHttpApp } from '../../src/platform/http/app.js';
-import type { HttpApp } from '../../src/platform/http/app.js';
+import { createAuthentication } from '../../src/api/hooks/auth.ts';
+import { createRateLimits } from '../../src/api/hooks/rate-limits.ts';
+import { enforcePolicies } from '../../src/api/hooks/route-policy.ts';
+import type { RoutePolicy } from '../../src/api/hooks/route-policy.ts';
+import { createHttpApp } from '../../src/platform/http/app.ts';
+import type { HttpApp } from '../../src/platform/http/app.ts';
 
 const PER_MINUTE = 2;
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { createClientStore } from '../../src/platform/client-store.js';
-import { built } from '../support/build.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { startProcess } from '../support/process.js';
-import { isUp } from '../support/wire.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { createClientStore } from '../../src/platform/client-store.ts';
+import { built } from '../support/build.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { startProcess } from '../support/process.ts';
+import { isUp } from '../support/wire.ts';
 
 describe('an API process without API_KEYS', () => {
   let database: TestDatabase;

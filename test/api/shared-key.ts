@@ -1,8 +1,8 @@
-import { orderWorkflowId } from '../../src/orders/workflow-id.js';
-import { keyedRequestOf } from '../../src/saga/client/start/respond.js';
-import { anInput, anOrder, orderStore } from '../support/orders.js';
-import { A_BODY } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { orderWorkflowId } from '../../src/orders/workflow-id.ts';
+import { keyedRequestOf } from '../../src/saga/client/start/respond.ts';
+import { anInput, anOrder, orderStore } from '../support/orders.ts';
+import { A_BODY } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 /** Stores another order and its record under a purged key, as an older API does. @returns the order's ID. */
 export async function storeSecondOrder({ database }: ApiStack, key: string): Promise<string> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { openPool } from '../support/postgres.js';
-import { loseRecord } from '../support/records.js';
-import { A_BODY, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { openPool } from '../support/postgres.ts';
+import { loseRecord } from '../support/records.ts';
+import { A_BODY, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 describe('two deployments in one Temporal namespace', () => {
   let first: ApiStack;

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { FastifyInstance, InjectOptions, RouteOptions } from 'fastify';
-import { policyOf } from '../../src/api/hooks/route-policy.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { until } from '../support/until.js';
-import { as, BODIES } from './openapi-requests.js';
-import { REFUND_AMOUNTS, startApi } from './stack.js';
-import type { ApiStack } from './stack.js';
+import { policyOf } from '../../src/api/hooks/route-policy.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { until } from '../support/until.ts';
+import { as, BODIES } from './openapi-requests.ts';
+import { REFUND_AMOUNTS, startApi } from './stack.ts';
+import type { ApiStack } from './stack.ts';
 
 interface Holder {
   readonly kind: 'tenant' | 'operator';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import Stripe from 'stripe';
-import { parseConfig } from '../../src/platform/config.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { insertOrder } from '../webhooks/support.js';
-import { startApi } from './stack.js';
+import { parseConfig } from '../../src/platform/config.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { insertOrder } from '../webhooks/support.ts';
+import { startApi } from './stack.ts';
 
 const SECRET = 'whsec_test';
 const PROXY_404 = [404, { message: 'no route' }] as const;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
-import { serveOnLoopback } from '../support/local-server.js';
-import { command, jsonOf } from './command.js';
-import type { Terminal } from './command.js';
+import { serveOnLoopback } from '../support/local-server.ts';
+import { command, jsonOf } from './command.ts';
+import type { Terminal } from './command.ts';
 
 const ALL = ['cancel', '--all', 'payment'];
 

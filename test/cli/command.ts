@@ -1,4 +1,4 @@
-import type { Environment } from '../../src/platform/config.js';
+import type { Environment } from '../../src/platform/config.ts';
 
 /** A command's output and exit code. */
 export interface CommandResult {
@@ -26,7 +26,7 @@ export async function command(
 ): Promise<CommandResult> {
   // Mocha loads static imports with `require`, but the CLI loads some commands with `import()`. Mixing the two would
   // load the error classes twice, and break `instanceof`.
-  const { runCommandLine } = await import('../../src/cli/run.js');
+  const { runCommandLine } = await import('../../src/cli/run.ts');
   let out = '';
   let err = '';
   const tty = hasColors === undefined ? {} : { isTTY: true, hasColors: () => hasColors };

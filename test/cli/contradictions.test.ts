@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { SagaOutcome } from '../../src/saga/common/index.js';
-import { contradictionsIn } from '../../src/cli/evidence/contradictions.js';
-import type { Evidence } from '../../src/cli/evidence/evidence.js';
-import { anOrder } from '../support/orders.js';
+import type { SagaOutcome } from '../../src/saga/common/index.ts';
+import { contradictionsIn } from '../../src/cli/evidence/contradictions.ts';
+import type { Evidence } from '../../src/cli/evidence/evidence.ts';
+import { anOrder } from '../support/orders.ts';
 import {
   AT,
   TOMBSTONE,
@@ -16,7 +16,7 @@ import {
   RESERVE,
   SOLD_OUT,
   withPayment,
-} from './evidence.js';
+} from './evidence.ts';
 
 const { orderId } = ORDER;
 const confirmedOrder = evidenceOf(CONFIRMED);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { callChecks } from '../../src/cli/doctor/call-checks.js';
-import { spaceChecks } from '../../src/cli/doctor/postgres-checks.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { callChecks } from '../../src/cli/doctor/call-checks.ts';
+import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 const LONG_AGO = '2026-01-01T00:00:00.000Z';
 

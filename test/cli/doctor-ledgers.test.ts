@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { ledgerChecks } from '../../src/cli/doctor/ledger-checks.js';
-import { readProvider } from '../../src/cli/doctor/payment-checks.js';
-import { responseOf } from '../../src/orders/responses.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { startServer } from '../support/local-server.js';
-import { anInput, orderStore, PLAN } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { ledgerChecks } from '../../src/cli/doctor/ledger-checks.ts';
+import { readProvider } from '../../src/cli/doctor/payment-checks.ts';
+import { responseOf } from '../../src/orders/responses.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { startServer } from '../support/local-server.ts';
+import { anInput, orderStore, PLAN } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 describe('doctor, on the ledgers,', () => {
   let database: TestDatabase;

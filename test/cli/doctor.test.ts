@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createExampleProvider } from '../../examples/payment-adapter/provider.js';
-import { findDeployment } from '../../src/cli/deployment.js';
-import { httpChecks } from '../../src/cli/doctor/api-checks.js';
-import { inventoryCheck } from '../../src/cli/doctor/inventory-checks.js';
-import { paymentChecks } from '../../src/cli/doctor/payment-checks.js';
-import { encodingChecks } from '../../src/cli/doctor/postgres-checks.js';
-import { OLDEST_TESTED, versionResult } from '../../src/cli/doctor/versions.js';
-import { USES } from '../../src/cli/used-settings.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { createLogger } from '../../src/platform/logger.js';
-import { migrate } from '../../src/platform/postgres/migrate.js';
-import { buildInventoryApp } from '../../src/services/inventory/app.js';
-import { buildAdapterApp } from '../../src/services/payment/adapter/app.js';
-import { buildPaymentApp } from '../../src/services/payment/app.js';
-import { ROOT } from '../support/build.js';
-import { startServer } from '../support/local-server.js';
-import { createDatabase } from '../support/postgres.js';
+import { createExampleProvider } from '../../examples/payment-adapter/provider.ts';
+import { findDeployment } from '../../src/cli/deployment.ts';
+import { httpChecks } from '../../src/cli/doctor/api-checks.ts';
+import { inventoryCheck } from '../../src/cli/doctor/inventory-checks.ts';
+import { paymentChecks } from '../../src/cli/doctor/payment-checks.ts';
+import { encodingChecks } from '../../src/cli/doctor/postgres-checks.ts';
+import { OLDEST_TESTED, versionResult } from '../../src/cli/doctor/versions.ts';
+import { USES } from '../../src/cli/used-settings.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { createLogger } from '../../src/platform/logger.ts';
+import { migrate } from '../../src/platform/postgres/migrate.ts';
+import { buildInventoryApp } from '../../src/services/inventory/app.ts';
+import { buildAdapterApp } from '../../src/services/payment/adapter/app.ts';
+import { buildPaymentApp } from '../../src/services/payment/app.ts';
+import { ROOT } from '../support/build.ts';
+import { startServer } from '../support/local-server.ts';
+import { createDatabase } from '../support/postgres.ts';
 
 describe('doctor', () => {
   for (const [server, reported, state] of [

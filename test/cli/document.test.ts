@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { EXIT } from '../../src/cli/exit-codes.js';
-import { inertProgram } from './program.js';
+import { EXIT } from '../../src/cli/exit-codes.ts';
+import { inertProgram } from './program.ts';
 
 const DOCUMENT = readFileSync(new URL('../../docs/cli.md', import.meta.url), 'utf8');
 

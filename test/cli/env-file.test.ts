@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { parseEnvFile } from '../../src/cli/env-file/parse.js';
+import { parseEnvFile } from '../../src/cli/env-file/parse.ts';
 
 const read = (content: string | Buffer): Record<string, string> =>
   Object.fromEntries(parseEnvFile(Buffer.from(content)).map(({ name, value }) => [name, value]));

@@ -1,11 +1,11 @@
 /** Records of orders that agree with each other, for tests that plant a fault in them. */
-import { moneyOf } from '../../src/domain/order-money.js';
-import { responseOf } from '../../src/orders/responses.js';
-import { stepKeys, stepsAfter } from '../../src/saga/common/index.js';
-import type { SagaOutcome } from '../../src/saga/common/index.js';
-import type { Evidence, LedgerEntry } from '../../src/cli/evidence/evidence.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anOrder, PLAN, workflowIdOf } from '../support/orders.js';
+import { moneyOf } from '../../src/domain/order-money.ts';
+import { responseOf } from '../../src/orders/responses.ts';
+import { stepKeys, stepsAfter } from '../../src/saga/common/index.ts';
+import type { SagaOutcome } from '../../src/saga/common/index.ts';
+import type { Evidence, LedgerEntry } from '../../src/cli/evidence/evidence.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anOrder, PLAN, workflowIdOf } from '../support/orders.ts';
 
 export const PLACED = new Date('2026-01-01T00:00:00Z');
 export const AT = PLACED.toISOString();

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { built, ROOT } from '../support/build.js';
-import { runProcess } from '../support/process.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { built, ROOT } from '../support/build.ts';
+import { runProcess } from '../support/process.ts';
 
 const LIMIT = 1024 * 1024;
 

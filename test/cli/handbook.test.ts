@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { RefundDocument } from '../../src/orders/documents.js';
-import { ROOT } from '../support/build.js';
-import { heal } from '../support/heal.js';
-import { blocksOf, openShell } from '../support/shell.js';
-import type { Shell } from '../support/shell.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import type { RefundDocument } from '../../src/orders/documents.ts';
+import { ROOT } from '../support/build.ts';
+import { heal } from '../support/heal.ts';
+import { blocksOf, openShell } from '../support/shell.ts';
+import type { Shell } from '../support/shell.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 /** Replaces `npx order-saga`, which takes two seconds to start. The README's test runs the real one. */
 const NPX = 'npx() { shift; node bin/order-saga.js "$@"; }\n';

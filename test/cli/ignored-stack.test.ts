@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { command } from './command.js';
+import { command } from './command.ts';
 
 describe('a command that ignores the local stack', () => {
   const DATABASE_URL = 'postgres://127.0.0.1:1/other';

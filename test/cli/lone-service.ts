@@ -1,7 +1,7 @@
-import { freePort } from '../../src/platform/http/free-port.js';
-import { USER_PATH } from '../support/packages.js';
-import { startProcess } from '../support/process.js';
-import type { TestProcess } from '../support/process.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { USER_PATH } from '../support/packages.ts';
+import { startProcess } from '../support/process.ts';
+import type { TestProcess } from '../support/process.ts';
 
 /** Runs a command that starts the payment service, which listens without its database, and waits until it serves. */
 export async function launchPayment(

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
-import { unpaidResolves } from '../../src/cli/audit/unpaid-resolves.js';
-import { contradictionsIn } from '../../src/cli/evidence/contradictions.js';
+import { unpaidResolves } from '../../src/cli/audit/unpaid-resolves.ts';
+import { contradictionsIn } from '../../src/cli/evidence/contradictions.ts';
 import type {
   Evidence,
   LedgerEntry,
   RefundEvidence,
   ReportedRefund,
-} from '../../src/cli/evidence/evidence.js';
-import type { PaymentView } from '../../src/domain/payment-contract.js';
-import { responseOf } from '../../src/orders/responses.js';
-import { pendingSteps } from '../../src/saga/common/index.js';
-import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { refundSaga } from '../../src/workflows/refund-saga.js';
+} from '../../src/cli/evidence/evidence.ts';
+import type { PaymentView } from '../../src/domain/payment-contract.ts';
+import { responseOf } from '../../src/orders/responses.ts';
+import { pendingSteps } from '../../src/saga/common/index.ts';
+import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { refundSaga } from '../../src/workflows/refund-saga.ts';
 import {
   AT,
   TOMBSTONE,
@@ -24,7 +24,7 @@ import {
   RESERVE,
   SOLD_OUT,
   withPayment,
-} from './evidence.js';
+} from './evidence.ts';
 
 type State = StepRecord['state'];
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { temporaryFolder } from '../support/cleanup.js';
-import { built, ROOT } from '../support/build.js';
-import { startProcess } from '../support/process.js';
-import { launchPayment } from './lone-service.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { built, ROOT } from '../support/build.ts';
+import { startProcess } from '../support/process.ts';
+import { launchPayment } from './lone-service.ts';
 
 describe('order-saga, as a process,', () => {
   let cwd: string;

@@ -1,9 +1,9 @@
-import { requestOf } from '../../src/cli/conformance/request.js';
-import type { CheckRequest, ConformanceOptions } from '../../src/cli/conformance/request.js';
+import { requestOf } from '../../src/cli/conformance/request.ts';
+import type { CheckRequest, ConformanceOptions } from '../../src/cli/conformance/request.ts';
 import type { Command } from 'commander';
-import type { Run } from '../../src/cli/command.js';
-import { createProgram } from '../../src/cli/program.js';
-import { redirectOutput } from '../../src/cli/run.js';
+import type { Run } from '../../src/cli/command.ts';
+import { createProgram } from '../../src/cli/program.ts';
+import { redirectOutput } from '../../src/cli/run.ts';
 
 /** The CLI's commander program. It prints nothing, and passes the options to `onRun` instead of running a command. */
 export function inertProgram(onRun: (options: object) => void = () => undefined): Command {

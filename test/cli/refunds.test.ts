@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
-import { heal } from '../support/heal.js';
-import { ended } from '../support/money.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { command, jsonOf } from './command.js';
-import type { CommandResult } from './command.js';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
+import { heal } from '../support/heal.ts';
+import { ended } from '../support/money.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { command, jsonOf } from './command.ts';
+import type { CommandResult } from './command.ts';
 
 const SUBMIT = ['submit', '--user', 'cli', '--amount', '1000'];
 

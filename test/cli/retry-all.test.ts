@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { command, jsonOf } from './command.js';
-import type { Terminal } from './command.js';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { command, jsonOf } from './command.ts';
+import type { Terminal } from './command.ts';
 
 const RETRY = ['ops', 'retry', '--all', 'payment', '--who', 'ada', '--why', 'fixed'];
 

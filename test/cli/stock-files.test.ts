@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { buildInventoryApp } from '../../src/services/inventory/app.js';
-import type { Stock } from '../../src/services/inventory/stock.js';
-import { startService } from '../services/service-harness.js';
-import type { ServiceUnderTest } from '../services/service-harness.js';
-import { startServer } from '../support/local-server.js';
-import { lockWaiters } from '../support/postgres.js';
-import { until } from '../support/until.js';
-import { command, jsonOf } from './command.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { buildInventoryApp } from '../../src/services/inventory/app.ts';
+import type { Stock } from '../../src/services/inventory/stock.ts';
+import { startService } from '../services/service-harness.ts';
+import type { ServiceUnderTest } from '../services/service-harness.ts';
+import { startServer } from '../support/local-server.ts';
+import { lockWaiters } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
+import { command, jsonOf } from './command.ts';
 
 describe('order-saga stock, with counts and files,', () => {
   let inventory: ServiceUnderTest;

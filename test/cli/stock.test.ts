@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { command, jsonOf } from './command.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { command, jsonOf } from './command.ts';
 
 describe('order-saga stock', () => {
   let stack: RunningStack;

@@ -7,10 +7,10 @@ import type { RequestListener, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { built, ROOT } from '../support/build.js';
-import { selfSigned } from '../support/certificate.js';
-import { runProcess } from '../support/process.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { built, ROOT } from '../support/build.ts';
+import { selfSigned } from '../support/certificate.ts';
+import { runProcess } from '../support/process.ts';
 
 const BIN = join(ROOT, 'bin/order-saga.js');
 const SUBMIT = ['submit', '-u', 'ada', '-a', '1'];

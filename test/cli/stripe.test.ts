@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { until } from '../support/until.js';
-import { startFakeStripe } from '../support/fake-stripe/server.js';
-import type { FakeStripe } from '../support/fake-stripe/server.js';
-import { stackOf } from '../support/launched-stack.js';
-import { ended } from '../support/money.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { command } from './command.js';
-import type { CommandResult } from './command.js';
+import { until } from '../support/until.ts';
+import { startFakeStripe } from '../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../support/fake-stripe/server.ts';
+import { stackOf } from '../support/launched-stack.ts';
+import { ended } from '../support/money.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { command } from './command.ts';
+import type { CommandResult } from './command.ts';
 
 const orderIdOf = ({ out }: CommandResult): string => /ORD-[0-9a-f]{32}/.exec(out)?.[0] ?? '';
 

@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import pLimit from 'p-limit';
-import { OrderSaga } from '../../src/client/index.js';
-import type { PlaceParams } from '../../src/client/index.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { SEED } from '../support/seed.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { page } from './stub-api.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import type { PlaceParams } from '../../src/client/index.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { SEED } from '../support/seed.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { page } from './stub-api.ts';
 
 const FAULTS = ['502 before', 'drop', '502 after', 'truncate', 'sign-in page'] as const;
 /** Of 12 requests, 5 get a fault. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { OrderSaga } from '../../src/client/index.js';
-import { IDS } from './stub-api.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import { IDS } from './stub-api.ts';
 
 const order = (status: string): object => ({ ...IDS, status, items: [], userId: '山田' });
 const errorWith = (fields: object): Error => Object.assign(new Error('failed'), fields);

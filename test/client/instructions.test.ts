@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { whyStuck } from '../../src/client/advice.js';
-import { compensationInstruction, refundInstruction } from '../../src/client/instructions.js';
-import { shopNameOf } from '../../src/client/order.js';
-import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.js';
+import { whyStuck } from '../../src/client/advice.ts';
+import { compensationInstruction, refundInstruction } from '../../src/client/instructions.ts';
+import { shopNameOf } from '../../src/client/order.ts';
+import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.ts';
 
 const RESOLVE = { action: 'resolve', who: 'ada', why: 'x', at: '2026-01-02T00:00:00Z' };
 const OUTSIDE = { interventions: [{ ...RESOLVE, paidOutside: true }] };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { money } from '../../src/client/order.js';
-import { withAsciiDigits } from '../support/locale.js';
+import { money } from '../../src/client/order.ts';
+import { withAsciiDigits } from '../support/locale.ts';
 
 const DECIMAL_MARK = new Intl.NumberFormat([], { style: 'currency', currency: 'USD' })
   .formatToParts(1)

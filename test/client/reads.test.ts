@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.js';
-import type { Reply } from './stub-api.js';
+import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.ts';
+import type { Reply } from './stub-api.ts';
 
 const ITEMS = [{ sku: 'A', quantity: 1 }];
 const order = (status: string): object => ({ ...IDS, status, items: ITEMS });

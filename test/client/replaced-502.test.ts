@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
-import { orderWorkflowId } from '../../src/orders/workflow-id.js';
-import { json, page, useStubApi } from './stub-api.js';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.ts';
+import { orderWorkflowId } from '../../src/orders/workflow-id.ts';
+import { json, page, useStubApi } from './stub-api.ts';
 
 const BODY = { userId: 'ada', amount: 1_000 };
 const KEY = 'order-4711/2';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { ALL_PROBLEMS } from '../../src/api/problems.js';
-import { OrderSaga } from '../../src/client/index.js';
-import type { RefundParams, WriteOptions } from '../../src/client/index.js';
-import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
-import { until } from '../support/until.js';
-import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.js';
-import type { Reply } from './stub-api.js';
+import { ALL_PROBLEMS } from '../../src/api/problems.ts';
+import { OrderSaga } from '../../src/client/index.ts';
+import type { RefundParams, WriteOptions } from '../../src/client/index.ts';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.ts';
+import { until } from '../support/until.ts';
+import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.ts';
+import type { Reply } from './stub-api.ts';
 
 const BODY = { userId: 'u1', amount: 1_000 };
 const KEY = { idempotencyKey: 'k-1' };

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { OrderSaga } from '../../src/client/index.js';
-import { startServer } from '../support/local-server.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import { startServer } from '../support/local-server.ts';
 
 export type Reply = (response: ServerResponse) => void;
 

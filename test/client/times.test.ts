@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { timeOf } from '../../src/client/order.js';
-import { withAsciiDigits } from '../support/locale.js';
+import { timeOf } from '../../src/client/order.ts';
+import { withAsciiDigits } from '../support/locale.ts';
 
 describe('timeOf', () => {
   it('includes the date unless it is today', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { retryAfterMs } from '../../src/client/timing.js';
+import { retryAfterMs } from '../../src/client/timing.ts';
 
 const NOW = ['Mon, 04 Jan 2027 15:45:02 GMT', 'Mon Jan  4 15:45:02 2027'];
 const IN_7_SECONDS = [

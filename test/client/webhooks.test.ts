@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Webhook } from 'standardwebhooks';
-import { verifyWebhook } from '../../src/client/index.js';
-import { newSecret, signedHeaders } from '../../src/webhooks/signature.js';
+import { verifyWebhook } from '../../src/client/index.ts';
+import { newSecret, signedHeaders } from '../../src/webhooks/signature.ts';
 
 const [SECRET, OLD_SECRET] = [newSecret(), newSecret()];
 const BODY = JSON.stringify({ type: 'order.confirmed', data: { reference: '注文' } });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { CURRENCIES } from '../../src/domain/currencies.js';
-import { formatMoney } from '../../src/domain/money.js';
-import { toMajorUnits, toMinorUnits } from '../../src/console/amount.js';
+import { CURRENCIES } from '../../src/domain/currencies.ts';
+import { formatMoney } from '../../src/domain/money.ts';
+import { toMajorUnits, toMinorUnits } from '../../src/console/amount.ts';
 
 describe('amounts typed in the console', () => {
   it('convert exactly, with the decimals of their currency', () => {

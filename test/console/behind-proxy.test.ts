@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { request as forward } from 'node:http';
 import type { Browser, Page } from 'playwright-core';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { sharedStack } from '../support/stack.js';
-import { startBrowser } from './browser.js';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { sharedStack } from '../support/stack.ts';
+import { startBrowser } from './browser.ts';
 
 const PREFIX = '/shop';
 

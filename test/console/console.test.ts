@@ -8,16 +8,16 @@ import type {
   Request,
   Route,
 } from 'playwright-core';
-import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
-import { command } from '../cli/command.js';
-import { untilIdle } from '../support/background.js';
-import { heal } from '../support/heal.js';
-import { startServer } from '../support/local-server.js';
-import { shortTimeoutStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startBrowser } from './browser.js';
-import { checkPage, sees, takeScreenshot } from './page.js';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
+import { command } from '../cli/command.ts';
+import { untilIdle } from '../support/background.ts';
+import { heal } from '../support/heal.ts';
+import { startServer } from '../support/local-server.ts';
+import { shortTimeoutStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startBrowser } from './browser.ts';
+import { checkPage, sees, takeScreenshot } from './page.ts';
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

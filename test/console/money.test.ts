@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Browser, Locator, Page } from 'playwright-core';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import { command } from '../cli/command.js';
-import { heal } from '../support/heal.js';
-import { shortTimeoutStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startBrowser } from './browser.js';
-import { checkPage, sees } from './page.js';
+import type { OrderDocument } from '../../src/orders/documents.ts';
+import { command } from '../cli/command.ts';
+import { heal } from '../support/heal.ts';
+import { shortTimeoutStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startBrowser } from './browser.ts';
+import { checkPage, sees } from './page.ts';
 
 const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }];
 const NOT_REACHED = 'did not reach the customer';

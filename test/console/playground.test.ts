@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { until } from '../support/until.js';
-import { checkPage, sees } from './page.js';
-import { useTab } from './tab.js';
+import { until } from '../support/until.ts';
+import { checkPage, sees } from './page.ts';
+import { useTab } from './tab.ts';
 
 const OTHER = { userId: 'bystander', amount: 100, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

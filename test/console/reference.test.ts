@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Locator, Response } from 'playwright-core';
-import { sees, takeScreenshot } from './page.js';
-import { useTab } from './tab.js';
+import { sees, takeScreenshot } from './page.ts';
+import { useTab } from './tab.ts';
 
 describe('the reference at /docs, on a phone', function () {
   // Swagger UI blocks its page for seconds.

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
-import { startShopServices } from '../support/shop-services.js';
-import type { Behavior, ShopServices } from '../support/shop-services.js';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import { command } from '../cli/command.js';
-import { heal } from '../support/heal.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { startBrowser } from './browser.js';
-import { checkPage, sees } from './page.js';
+import { startShopServices } from '../support/shop-services.ts';
+import type { Behavior, ShopServices } from '../support/shop-services.ts';
+import type { OrderDocument } from '../../src/orders/documents.ts';
+import { command } from '../cli/command.ts';
+import { heal } from '../support/heal.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { startBrowser } from './browser.ts';
+import { checkPage, sees } from './page.ts';
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 

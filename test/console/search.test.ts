@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { RefundDocument } from '../../src/orders/documents.js';
-import { checkPage, sees } from './page.js';
-import { useTab } from './tab.js';
+import type { RefundDocument } from '../../src/orders/documents.ts';
+import { checkPage, sees } from './page.ts';
+import { useTab } from './tab.ts';
 
 describe('the console’s search', () => {
   const tab = useTab();

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Route } from 'playwright-core';
-import { command } from '../cli/command.js';
-import { checkPage, sees } from './page.js';
-import { useTab } from './tab.js';
+import { command } from '../cli/command.ts';
+import { checkPage, sees } from './page.ts';
+import { useTab } from './tab.ts';
 
 describe('signing in to the console', () => {
   const tab = useTab();

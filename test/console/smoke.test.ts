@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { sharedStack } from '../support/stack.js';
-import { startBrowser } from './browser.js';
+import { sharedStack } from '../support/stack.ts';
+import { startBrowser } from './browser.ts';
 
 const MARKUP = '<img src="x" alt="markup">';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { supportStatus } from '../../src/console/support-status.js';
-import type { OrderDocument } from '../../src/orders/documents.js';
+import { supportStatus } from '../../src/console/support-status.ts';
+import type { OrderDocument } from '../../src/orders/documents.ts';
 
 const PAID = {
   status: 'confirmed',

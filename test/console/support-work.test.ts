@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type { Browser, Locator, Page } from 'playwright-core';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import { command } from '../cli/command.js';
-import { heal } from '../support/heal.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startBrowser } from './browser.js';
-import { checkPage, sees, takeScreenshot } from './page.js';
+import type { OrderDocument } from '../../src/orders/documents.ts';
+import { command } from '../cli/command.ts';
+import { heal } from '../support/heal.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startBrowser } from './browser.ts';
+import { checkPage, sees, takeScreenshot } from './page.ts';
 
 const TENANTS = ['north', 'south', 'west'] as const;
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

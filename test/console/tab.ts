@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
-import { heal } from '../support/heal.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { startBrowser } from './browser.js';
+import { heal } from '../support/heal.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { startBrowser } from './browser.ts';
 
 const SETTINGS = {
   API_KEYS: 'demo:demo-token,other:other-token,demo:proxied-token',

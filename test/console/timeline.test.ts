@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { timelineOf } from '../../src/console/order/timeline.js';
-import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.js';
-import { defineSaga } from '../../src/saga/model/index.js';
-import type { StepLabels } from '../../src/saga/model/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
+import { timelineOf } from '../../src/console/order/timeline.ts';
+import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.ts';
+import { defineSaga } from '../../src/saga/model/index.ts';
+import type { StepLabels } from '../../src/saga/model/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
 
 const COURIER = { run: 'bookCourier', compensate: 'cancelCourier' } as const;
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Browser, Page } from 'playwright-core';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startBrowser } from './browser.js';
-import { sees } from './page.js';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startBrowser } from './browser.ts';
+import { sees } from './page.ts';
 
 /** Does what Chrome's translator does to a page, now and after each change, but keeps the words. */
 const TRANSLATOR = `

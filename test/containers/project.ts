@@ -4,13 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { atExit, temporaryFolder } from '../support/cleanup.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.js';
-import { copyCheckout } from '../support/packages.js';
-import { execute, runProcess } from '../support/process.js';
-import type { Finished } from '../support/process.js';
-import { apiClient, probe } from '../support/wire.js';
+import { atExit, temporaryFolder } from '../support/cleanup.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.ts';
+import { copyCheckout } from '../support/packages.ts';
+import { execute, runProcess } from '../support/process.ts';
+import type { Finished } from '../support/process.ts';
+import { apiClient, probe } from '../support/wire.ts';
 
 export type Project = Awaited<ReturnType<typeof createProject>>;
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { until } from '../support/until.js';
-import { collectionOf, startApiServer } from './chart/api-server.js';
-import type { ApiServer, Reply } from './chart/api-server.js';
-import { CHART, helm, render } from './chart/helm.js';
-import type { Values } from './chart/helm.js';
-import { containerOf, ofKind, podOf, podsOf } from './chart/objects.js';
-import type { KubeObject } from './chart/objects.js';
-import { PROMETHEUS_KINDS } from './chart/prometheus-kinds.js';
-import { DEMO, EVERYTHING, EXAMPLE, OWN_SERVICES } from './chart/values.js';
+import { until } from '../support/until.ts';
+import { collectionOf, startApiServer } from './chart/api-server.ts';
+import type { ApiServer, Reply } from './chart/api-server.ts';
+import { CHART, helm, render } from './chart/helm.ts';
+import type { Values } from './chart/helm.ts';
+import { containerOf, ofKind, podOf, podsOf } from './chart/objects.ts';
+import type { KubeObject } from './chart/objects.ts';
+import { PROMETHEUS_KINDS } from './chart/prometheus-kinds.ts';
+import { DEMO, EVERYTHING, EXAMPLE, OWN_SERVICES } from './chart/values.ts';
 
 const JOB = '/apis/batch/v1/namespaces/shop/jobs/shop-migrate';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/shop/deployments';

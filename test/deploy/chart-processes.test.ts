@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
-import { built, ROOT } from '../support/build.js';
-import { startServer } from '../support/local-server.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { render } from './chart/helm.js';
-import { createNode } from './chart/node.js';
-import type { Node, RunningPod } from './chart/node.js';
-import type { KubeObject } from './chart/objects.js';
-import { DEMO, secretsFor } from './chart/values.js';
+import { ALL_SERVERS } from '../../src/platform/settings/setting.ts';
+import { built, ROOT } from '../support/build.ts';
+import { startServer } from '../support/local-server.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { render } from './chart/helm.ts';
+import { createNode } from './chart/node.ts';
+import type { Node, RunningPod } from './chart/node.ts';
+import type { KubeObject } from './chart/objects.ts';
+import { DEMO, secretsFor } from './chart/values.ts';
 
 /** Each test continues the deployment of the one before it. */
 describe("the Helm chart's commands, environment and secret files:", () => {

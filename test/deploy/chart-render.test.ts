@@ -3,17 +3,17 @@ import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
-import { temporaryFolder } from '../support/cleanup.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { SHUTDOWN_DELAY_MS } from '../../src/platform/http/serve.js';
-import { isSecret } from '../../src/platform/secret-files.js';
-import { SETTINGS } from '../../src/platform/settings/index.js';
-import { PAYMENT_CAPABILITIES } from '../../src/platform/settings/services.js';
-import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
-import { ATTEMPT_OVERHEAD_MS } from '../../src/saga/model/index.js';
-import { RULES_FILE } from '../support/alerts.js';
-import { ROOT } from '../support/build.js';
-import { CHART, helm, objectsIn, render } from './chart/helm.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { SHUTDOWN_DELAY_MS } from '../../src/platform/http/serve.ts';
+import { isSecret } from '../../src/platform/secret-files.ts';
+import { SETTINGS } from '../../src/platform/settings/index.ts';
+import { PAYMENT_CAPABILITIES } from '../../src/platform/settings/services.ts';
+import { ALL_SERVERS } from '../../src/platform/settings/setting.ts';
+import { ATTEMPT_OVERHEAD_MS } from '../../src/saga/model/index.ts';
+import { RULES_FILE } from '../support/alerts.ts';
+import { ROOT } from '../support/build.ts';
+import { CHART, helm, objectsIn, render } from './chart/helm.ts';
 import {
   containerOf,
   envOf,
@@ -22,8 +22,8 @@ import {
   podsOf,
   secretFilesOf,
   selects,
-} from './chart/objects.js';
-import type { KubeObject, Labels, PodTemplate } from './chart/objects.js';
+} from './chart/objects.ts';
+import type { KubeObject, Labels, PodTemplate } from './chart/objects.ts';
 import {
   DEMO,
   EVERYTHING,
@@ -31,7 +31,7 @@ import {
   OWN_SERVICES,
   SERVICE_URLS,
   secretsFor,
-} from './chart/values.js';
+} from './chart/values.ts';
 
 const nameOf = (pod: PodTemplate): string => containerOf(pod).name;
 

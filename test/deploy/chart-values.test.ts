@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { CHART, helm, render } from './chart/helm.js';
-import type { Values } from './chart/helm.js';
-import { DEMO, secretsFor } from './chart/values.js';
+import { CHART, helm, render } from './chart/helm.ts';
+import type { Values } from './chart/helm.ts';
+import { DEMO, secretsFor } from './chart/values.ts';
 
 /** Each mistake overrides valid values. Helm 3 writes a schema's path as `a.b`, and newer versions as `/a/b`. */
 const MISTAKES: Readonly<Record<string, readonly [Values, RegExp]>> = {

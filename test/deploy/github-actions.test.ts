@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { ROOT } from '../support/build.js';
-import { execute, runProcess } from '../support/process.js';
+import { ROOT } from '../support/build.ts';
+import { execute, runProcess } from '../support/process.ts';
 
 describe('the GitHub Actions workflow', () => {
   before(() =>

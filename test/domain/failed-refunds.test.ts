@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { failedRefundsOf } from '../../src/domain/failed-refunds.js';
-import { withView } from '../../src/domain/money-facts.js';
-import { Story } from './money-story.js';
+import { failedRefundsOf } from '../../src/domain/failed-refunds.ts';
+import { withView } from '../../src/domain/money-facts.ts';
+import { Story } from './money-story.ts';
 
 /** What each failed refund still owes, by its ID. The charge is 3,000. */
 function owedIn({ order, own, record, money }: Story): Record<string, number> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { dueOfCompensation } from '../../src/domain/held-resolves.js';
-import { Story } from './money-story.js';
+import { dueOfCompensation } from '../../src/domain/held-resolves.ts';
+import { Story } from './money-story.ts';
 
 /** The status of each own refund, with what is due of a held one, and then the other refunds and `amountRefunded`. */
 function summaryOf(story: Story): string {

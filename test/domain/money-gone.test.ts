@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { whyMoneyIsGone } from '../../src/domain/money-gone.js';
-import { Story } from './money-story.js';
+import { whyMoneyIsGone } from '../../src/domain/money-gone.ts';
+import { Story } from './money-story.ts';
 
 describe('the money of an open order of 3000', () => {
   const CASES: readonly [string, (story: Story) => Story, string?][] = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { moneyStatement, sagaMoneyStatement } from '../../src/domain/money-statement.js';
-import type { OrderMoney } from '../../src/domain/money-statement.js';
-import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.js';
+import { moneyStatement, sagaMoneyStatement } from '../../src/domain/money-statement.ts';
+import type { OrderMoney } from '../../src/domain/money-statement.ts';
+import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.ts';
 
 interface More {
   readonly compensationOutcome?: string;

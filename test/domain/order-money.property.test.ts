@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { amountDisputed } from '../../src/domain/dispute.js';
-import { isLive, totalOf, withView } from '../../src/domain/money-facts.js';
-import type { OwnRefund, PaymentRecord } from '../../src/domain/money-facts.js';
-import { moneyOf } from '../../src/domain/order-money.js';
-import type { Money } from '../../src/domain/order-money.js';
-import { termsOf } from '../../src/domain/resolve-terms.js';
-import { CHARGE, Story } from './money-story.js';
+import { amountDisputed } from '../../src/domain/dispute.ts';
+import { isLive, totalOf, withView } from '../../src/domain/money-facts.ts';
+import type { OwnRefund, PaymentRecord } from '../../src/domain/money-facts.ts';
+import { moneyOf } from '../../src/domain/order-money.ts';
+import type { Money } from '../../src/domain/order-money.ts';
+import { termsOf } from '../../src/domain/resolve-terms.ts';
+import { CHARGE, Story } from './money-story.ts';
 
 /** Few amounts, so that refunds often look alike. */
 const choices = fc.record({

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { withView } from '../../src/domain/money-facts.js';
-import { moneyOf } from '../../src/domain/order-money.js';
-import type { Money } from '../../src/domain/order-money.js';
-import { unpaidResolvesOf } from '../../src/domain/unpaid-resolves.js';
-import { Story } from './money-story.js';
+import { withView } from '../../src/domain/money-facts.ts';
+import { moneyOf } from '../../src/domain/order-money.ts';
+import type { Money } from '../../src/domain/order-money.ts';
+import { unpaidResolvesOf } from '../../src/domain/unpaid-resolves.ts';
+import { Story } from './money-story.ts';
 
 /**
  * The amounts that are not 0. `left` is what can still be refunded. `resolved` is the operator's part of a resolved

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { refundTotals } from '../../src/domain/refund-totals.js';
-import { Story } from './money-story.js';
+import { refundTotals } from '../../src/domain/refund-totals.ts';
+import { Story } from './money-story.ts';
 
 describe('refundTotals', () => {
   it('splits the refunds as the example in its comment does', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { formatMoney } from '../../src/domain/money.js';
-import { cancelledOutcome, stepsAfter } from '../../src/saga/common/index.js';
-import type { StepRecord } from '../../src/saga/common/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anOrder } from '../support/orders.js';
+import { formatMoney } from '../../src/domain/money.ts';
+import { cancelledOutcome, stepsAfter } from '../../src/saga/common/index.ts';
+import type { StepRecord } from '../../src/saga/common/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anOrder } from '../support/orders.ts';
 
 describe('the steps of an order whose row was lost', () => {
   for (const [reason, payment, inventory] of [

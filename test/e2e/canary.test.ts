@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { newKey } from '../support/corpus/corpus.js';
-import { DATABASES, query } from '../support/databases.js';
-import { ended } from '../support/money.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack, WireResponse } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { metricsAt } from '../support/wire.js';
+import { newKey } from '../support/corpus/corpus.ts';
+import { DATABASES, query } from '../support/databases.ts';
+import { ended } from '../support/money.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack, WireResponse } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { metricsAt } from '../support/wire.ts';
 
 /** A valid card number that is not a published test number, so any match comes from this test. */
 const CARD = '4539578763621486';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { request as forward } from 'node:http';
-import { OrderSaga } from '../../src/client/index.js';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
+import { OrderSaga } from '../../src/client/index.ts';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
 
 const ENDPOINT = { url: 'https://shop.example/hook' };
 

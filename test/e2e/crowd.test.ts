@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newKey } from '../support/corpus/corpus.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack, WireResponse } from '../support/stack.js';
+import { newKey } from '../support/corpus/corpus.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack, WireResponse } from '../support/stack.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { clearFaults } from '../support/heal.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { untilLogged } from '../support/stack-log.js';
+import { clearFaults } from '../support/heal.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { untilLogged } from '../support/stack-log.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { startFakeStripe } from '../support/fake-stripe/server.js';
-import type { FakeStripe } from '../support/fake-stripe/server.js';
-import { freeStackPorts } from '../../src/launcher/ports.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { startAddedServices } from '../support/added-steps.js';
-import { built, ROOT } from '../support/build.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { execute, startProcess } from '../support/process.js';
-import type { TestProcess } from '../support/process.js';
-import { blocksOf, moved } from '../support/shell.js';
-import { stopStack } from '../support/stack.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { isUp } from '../support/wire.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { startFakeStripe } from '../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../support/fake-stripe/server.ts';
+import { freeStackPorts } from '../../src/launcher/ports.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { startAddedServices } from '../support/added-steps.ts';
+import { built, ROOT } from '../support/build.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { execute, startProcess } from '../support/process.ts';
+import type { TestProcess } from '../support/process.ts';
+import { blocksOf, moved } from '../support/shell.ts';
+import { stopStack } from '../support/stack.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { isUp } from '../support/wire.ts';
 
 const argumentsOf = (line: string): string[] => [
   '--',

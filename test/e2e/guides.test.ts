@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { SAGA_STATUSES } from '../../src/saga/model/index.js';
-import { METHODS } from '../../src/services/payment/demo/methods.js';
-import { builtInSteps } from '../support/added-steps.js';
-import { settlePayment } from '../support/approval.js';
-import { ROOT } from '../support/build.js';
-import type { TestProcess } from '../support/process.js';
-import { blocksOf, openShell } from '../support/shell.js';
-import type { Shell } from '../support/shell.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { openTerminal, openTutorial, stop } from './tutorial/reader.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { SAGA_STATUSES } from '../../src/saga/model/index.ts';
+import { METHODS } from '../../src/services/payment/demo/methods.ts';
+import { builtInSteps } from '../support/added-steps.ts';
+import { settlePayment } from '../support/approval.ts';
+import { ROOT } from '../support/build.ts';
+import type { TestProcess } from '../support/process.ts';
+import { blocksOf, openShell } from '../support/shell.ts';
+import type { Shell } from '../support/shell.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { openTerminal, openTutorial, stop } from './tutorial/reader.ts';
 
 type Document = Record<string, unknown>;
 

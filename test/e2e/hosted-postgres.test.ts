@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { ORDER, SOLD_OUT } from '../faults/orders.js';
-import { stackOf } from '../support/launched-stack.js';
-import { startTlsProxy } from '../support/postgres-tls.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { execute } from '../support/process.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { ORDER, SOLD_OUT } from '../faults/orders.ts';
+import { stackOf } from '../support/launched-stack.ts';
+import { startTlsProxy } from '../support/postgres-tls.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { execute } from '../support/process.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 describe('a stack in a shop’s hosted database, with its own tables, DateStyle and publication,', () => {
   let database: TestDatabase;

@@ -9,14 +9,14 @@ import {
   newKey,
   REQUEST_CASES,
   requestOf,
-} from '../support/corpus/corpus.js';
-import type { RequestCase } from '../support/corpus/corpus.js';
-import { query } from '../support/databases.js';
-import { exchange } from '../support/raw-http.js';
-import type { RawResponse } from '../support/raw-http.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+} from '../support/corpus/corpus.ts';
+import type { RequestCase } from '../support/corpus/corpus.ts';
+import { query } from '../support/databases.ts';
+import { exchange } from '../support/raw-http.ts';
+import type { RawResponse } from '../support/raw-http.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAITING = { headers: { prefer: 'wait=60' } };

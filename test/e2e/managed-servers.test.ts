@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import proto from '@temporalio/proto';
 import pg from 'pg';
-import { migrate } from '../../src/platform/postgres/migrate.js';
-import { command } from '../cli/command.js';
-import { startBrowser } from '../console/browser.js';
-import { ORDER, SOLD_OUT } from '../faults/orders.js';
-import { ended } from '../support/money.js';
-import { startPgBouncer } from '../support/pgbouncer.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack, WireResponse } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { migrate } from '../../src/platform/postgres/migrate.ts';
+import { command } from '../cli/command.ts';
+import { startBrowser } from '../console/browser.ts';
+import { ORDER, SOLD_OUT } from '../faults/orders.ts';
+import { ended } from '../support/money.ts';
+import { startPgBouncer } from '../support/pgbouncer.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack, WireResponse } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const TOKEN = 'pm_ok';
 

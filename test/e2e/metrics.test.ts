@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { untilLogged } from '../support/stack-log.js';
-import { until } from '../support/until.js';
-import { metricsAt } from '../support/wire.js';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { untilLogged } from '../support/stack-log.ts';
+import { until } from '../support/until.ts';
+import { metricsAt } from '../support/wire.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

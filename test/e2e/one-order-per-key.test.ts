@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { newKey } from '../support/corpus/corpus.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { retried } from '../support/wire.js';
+import { newKey } from '../support/corpus/corpus.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { retried } from '../support/wire.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { serveOnLoopback } from '../support/local-server.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { serveOnLoopback } from '../support/local-server.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const OTHER_ORDERS = 4;
 

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { PAUSED } from '../support/fake-stripe/account.js';
-import { startFakeStripe } from '../support/fake-stripe/server.js';
-import type { FakeStripe } from '../support/fake-stripe/server.js';
-import { startShopServices } from '../support/shop-services.js';
-import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
-import { tokenBucket } from '../support/token-bucket.js';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import { ATTEMPT_OVERHEAD_MS, FIRST_BACKOFF_MS } from '../../src/saga/common/index.js';
-import { ended } from '../support/money.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { PAUSED } from '../support/fake-stripe/account.ts';
+import { startFakeStripe } from '../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../support/fake-stripe/server.ts';
+import { startShopServices } from '../support/shop-services.ts';
+import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.ts';
+import { tokenBucket } from '../support/token-bucket.ts';
+import type { OrderDocument } from '../../src/orders/documents.ts';
+import { ATTEMPT_OVERHEAD_MS, FIRST_BACKOFF_MS } from '../../src/saga/common/index.ts';
+import { ended } from '../support/money.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const ORDER = {
   userId: 'ada',

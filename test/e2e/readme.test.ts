@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { HAS_ADDED_STEPS } from '../support/added-steps.js';
-import { ROOT } from '../support/build.js';
-import { blocksOf, openShell } from '../support/shell.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
+import { HAS_ADDED_STEPS } from '../support/added-steps.ts';
+import { ROOT } from '../support/build.ts';
+import { blocksOf, openShell } from '../support/shell.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
 const [START, FIRST_ORDER = '', SOLD_OUT = '', ...INSTALLS] = blocksOf(README);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { heal } from '../support/heal.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startReceiver } from '../webhooks/support.js';
-import type { Event, Receiver } from '../webhooks/support.js';
+import { heal } from '../support/heal.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startReceiver } from '../webhooks/support.ts';
+import type { Event, Receiver } from '../webhooks/support.ts';
 
 const ORDER = { userId: 'ada', amount: 3_000, currency: 'USD', paymentMethod: 'pm_refund_pending' };
 const AT_ONCE = { prefer: 'respond-async' };

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { ORDER } from '../faults/orders.js';
-import { ROOT } from '../support/build.js';
-import { DATABASES } from '../support/databases.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { execute } from '../support/process.js';
-import { blocksOf } from '../support/shell.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { ORDER } from '../faults/orders.ts';
+import { ROOT } from '../support/build.ts';
+import { DATABASES } from '../support/databases.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { execute } from '../support/process.ts';
+import { blocksOf } from '../support/shell.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const [, RECIPE = ''] = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8')
   .replaceAll(/^ +/gm, '')

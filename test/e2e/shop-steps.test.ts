@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { startShopServices } from '../support/shop-services.js';
-import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
-import { OrderSaga } from '../../src/client/index.js';
-import type { Order } from '../../src/client/index.js';
-import { command } from '../cli/command.js';
-import { startBrowser } from '../console/browser.js';
-import { builtInSteps, isBuiltIn } from '../support/added-steps.js';
-import { loseRows } from '../support/records.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { apiClient, bytesOf, isUp, metricsAt } from '../support/wire.js';
-import { startReceiver } from '../webhooks/support.js';
-import type { Receiver } from '../webhooks/support.js';
+import { startShopServices } from '../support/shop-services.ts';
+import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.ts';
+import { OrderSaga } from '../../src/client/index.ts';
+import type { Order } from '../../src/client/index.ts';
+import { command } from '../cli/command.ts';
+import { startBrowser } from '../console/browser.ts';
+import { builtInSteps, isBuiltIn } from '../support/added-steps.ts';
+import { loseRows } from '../support/records.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { apiClient, bytesOf, isUp, metricsAt } from '../support/wire.ts';
+import { startReceiver } from '../webhooks/support.ts';
+import type { Receiver } from '../webhooks/support.ts';
 
 const ORDER = { userId: 'ada', amount: 1_000, reference: 'r-1', metadata: { city: 'Oslo' } };
 const DETAILS = {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { ORDER, SOLD_OUT } from '../faults/orders.js';
-import { sharedStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { bytesOf } from '../support/wire.js';
+import { ORDER, SOLD_OUT } from '../faults/orders.ts';
+import { sharedStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { bytesOf } from '../support/wire.ts';
 
 describe('an order over HTTP, on the servers of npm start,', () => {
   let stack: RunningStack;

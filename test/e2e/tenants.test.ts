@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { heal } from '../support/heal.js';
-import { ended } from '../support/money.js';
-import { execute, runProcess } from '../support/process.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack, WireResponse } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { heal } from '../support/heal.ts';
+import { ended } from '../support/money.ts';
+import { execute, runProcess } from '../support/process.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack, WireResponse } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 describe('guarantee: tenants', () => {

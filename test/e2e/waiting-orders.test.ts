@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../support/fake-stripe/server.js';
-import type { FakeStripe } from '../support/fake-stripe/server.js';
-import { startShopServices } from '../support/shop-services.js';
-import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.js';
-import type { OrderDocument } from '../../src/orders/documents.js';
-import { freeEventsAt } from '../../src/saga/client/temporal/wakes.js';
-import { command } from '../cli/command.js';
-import { stackOf } from '../support/launched-stack.js';
-import { ended } from '../support/money.js';
-import { loseRows } from '../support/records.js';
-import { startStack, stopStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { isUp } from '../support/wire.js';
+import { startFakeStripe } from '../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../support/fake-stripe/server.ts';
+import { startShopServices } from '../support/shop-services.ts';
+import type { Behavior, ShopCall, ShopServices } from '../support/shop-services.ts';
+import type { OrderDocument } from '../../src/orders/documents.ts';
+import { freeEventsAt } from '../../src/saga/client/temporal/wakes.ts';
+import { command } from '../cli/command.ts';
+import { stackOf } from '../support/launched-stack.ts';
+import { ended } from '../support/money.ts';
+import { loseRows } from '../support/records.ts';
+import { startStack, stopStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { isUp } from '../support/wire.ts';
 
 const SECRET = 'whsec_test';
 const ORDER = {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { openEvents } from '../support/event-stream.js';
-import type { ReceivedStream } from '../support/event-stream.js';
-import { shortTimeoutStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
+import { openEvents } from '../support/event-stream.ts';
+import type { ReceivedStream } from '../support/event-stream.ts';
+import { shortTimeoutStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
 
 const SOLD_OUT = { userId: 'u1', amount: 1_000, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { untilMoreRuns } from '../support/background.js';
-import { ended } from '../support/money.js';
-import { until } from '../support/until.js';
-import { createClock } from './faketime.js';
-import { assertBoughtOnce, assertHolds, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.js';
-import { startRig } from './rig.js';
-import type { Rig } from './rig.js';
-import { FAST } from './servers.js';
+import { untilMoreRuns } from '../support/background.ts';
+import { ended } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import { createClock } from './faketime.ts';
+import { assertBoughtOnce, assertHolds, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.ts';
+import { startRig } from './rig.ts';
+import type { Rig } from './rig.ts';
+import { FAST } from './servers.ts';
 
 describe('faults: a clock jumps', () => {
   let rig: Rig;

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { StepRecord } from '../../src/saga/common/index.js';
-import { failTasks } from '../support/fail-tasks.js';
-import { ended, held } from '../support/money.js';
-import { startOrderRuns } from '../support/order-runs.js';
-import { anInput, anOrder, memoOf } from '../support/orders.js';
-import { whileRowIsLocked } from '../support/row-lock.js';
-import { until } from '../support/until.js';
-import { untilOrderExists, NOTHING, ORDER, SOLD_OUT } from './orders.js';
-import { sharedRig } from './rig.js';
-import type { Rig } from './rig.js';
+import type { StepRecord } from '../../src/saga/common/index.ts';
+import { failTasks } from '../support/fail-tasks.ts';
+import { ended, held } from '../support/money.ts';
+import { startOrderRuns } from '../support/order-runs.ts';
+import { anInput, anOrder, memoOf } from '../support/orders.ts';
+import { whileRowIsLocked } from '../support/row-lock.ts';
+import { until } from '../support/until.ts';
+import { untilOrderExists, NOTHING, ORDER, SOLD_OUT } from './orders.ts';
+import { sharedRig } from './rig.ts';
+import type { Rig } from './rig.ts';
 
 describe('faults: a workflow closes before its order ends, or runs for a long time', () => {
   let rig: Rig;

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { held } from '../support/money.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { NOTHING, ORDER, SOLD_OUT, WAIT } from './orders.js';
-import type { Program } from './program.js';
-import { sharedRig } from './rig.js';
-import type { Rig } from './rig.js';
-import { createHttpProxy } from './http-proxy.js';
-import type { HttpResponse, HttpCall, HttpProxy } from './http-proxy.js';
+import { held } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { NOTHING, ORDER, SOLD_OUT, WAIT } from './orders.ts';
+import type { Program } from './program.ts';
+import { sharedRig } from './rig.ts';
+import type { Rig } from './rig.ts';
+import { createHttpProxy } from './http-proxy.ts';
+import type { HttpResponse, HttpCall, HttpProxy } from './http-proxy.ts';
 
 /** Ways to corrupt the response to a call that the service has already processed. */
 const CORRUPTIONS: Readonly<Record<string, (original: HttpResponse) => HttpResponse>> = {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import * as fc from 'fast-check';
-import { heal } from '../support/heal.js';
-import { ended, held } from '../support/money.js';
-import { SEED } from '../support/seed.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { workerInNamespace } from './network-namespace.js';
+import { heal } from '../support/heal.ts';
+import { ended, held } from '../support/money.ts';
+import { SEED } from '../support/seed.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { workerInNamespace } from './network-namespace.ts';
 import {
   ALL,
   assertBoughtOnce,
@@ -17,10 +17,10 @@ import {
   NOTHING,
   ORDER,
   WAIT,
-} from './orders.js';
-import type { Program } from './program.js';
-import { LINKS, sharedRig } from './rig.js';
-import type { Rig } from './rig.js';
+} from './orders.ts';
+import type { Program } from './program.ts';
+import { LINKS, sharedRig } from './rig.ts';
+import type { Rig } from './rig.ts';
 
 describe('faults: a connection between two processes is cut, slow or corrupted', () => {
   let rig: Rig;

@@ -1,6 +1,6 @@
 import { chmod, copyFile, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileOfPackage } from '../support/debian-package.js';
+import { fileOfPackage } from '../support/debian-package.ts';
 
 /** The multi-threaded variant, which Node needs. */
 const LIBRARY = 'libfaketimeMT.so.1';

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { chmod, rm } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
-import { spaceChecks } from '../../src/cli/doctor/postgres-checks.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { temporaryFolder } from '../support/cleanup.js';
-import { ended } from '../support/money.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { assertBoughtOnce, assertHolds, ASYNC, ORDER, WAIT } from './orders.js';
-import { startRig } from './rig.js';
-import type { Rig } from './rig.js';
-import { onSmallDisk } from './small-disk.js';
-import type { SmallDisk } from './small-disk.js';
-import type { DatabaseServer, Server } from './servers.js';
+import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { ended } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { assertBoughtOnce, assertHolds, ASYNC, ORDER, WAIT } from './orders.ts';
+import { startRig } from './rig.ts';
+import type { Rig } from './rig.ts';
+import { onSmallDisk } from './small-disk.ts';
+import type { SmallDisk } from './small-disk.ts';
+import type { DatabaseServer, Server } from './servers.ts';
 
 describe('faults: a disk is full', () => {
   let rig: Rig;

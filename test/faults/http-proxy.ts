@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { startServer } from '../support/local-server.js';
+import { startServer } from '../support/local-server.ts';
 
 export interface HttpResponse {
   readonly status: number;

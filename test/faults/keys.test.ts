@@ -3,14 +3,14 @@ import { randomUUID } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { untilMoreRuns, untilScheduled } from '../support/background.js';
-import { ended } from '../support/money.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { assertBoughtOnce, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.js';
-import type { Program } from './program.js';
-import { sharedRig } from './rig.js';
-import type { Rig } from './rig.js';
+import { untilMoreRuns, untilScheduled } from '../support/background.ts';
+import { ended } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { assertBoughtOnce, ASYNC, untilOrderExists, ORDER, WAIT } from './orders.ts';
+import type { Program } from './program.ts';
+import { sharedRig } from './rig.ts';
+import type { Rig } from './rig.ts';
 
 describe('faults: idempotency keys race, expire or are abandoned', () => {
   let rig: Rig;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { ended } from '../support/money.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { load } from './load.js';
-import { assertBoughtOnce, ASYNC, untilOrderExists, isStarted, ORDER, WAIT } from './orders.js';
-import { sharedRig } from './rig.js';
-import type { Rig } from './rig.js';
+import { ended } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { load } from './load.ts';
+import { assertBoughtOnce, ASYNC, untilOrderExists, isStarted, ORDER, WAIT } from './orders.ts';
+import { sharedRig } from './rig.ts';
+import type { Rig } from './rig.ts';
 
 describe('faults: a process is killed, suspended or stopped', () => {
   let rig: Rig;

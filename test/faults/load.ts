@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { retried } from '../support/wire.js';
-import type { WireResponse } from '../support/wire.js';
-import { ORDER, WAIT } from './orders.js';
-import type { Rig } from './rig.js';
+import { retried } from '../support/wire.ts';
+import type { WireResponse } from '../support/wire.ts';
+import { ORDER, WAIT } from './orders.ts';
+import type { Rig } from './rig.ts';
 
 /** Clients that place orders in a loop and retry failed requests. */
 export interface Load {

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { atExit } from '../support/cleanup.js';
-import type { TcpProxy } from '../support/tcp-proxy.js';
-import { execute } from '../support/process.js';
-import { proxyTo } from '../support/proxy-to.js';
-import type { Rig } from './rig.js';
+import { atExit } from '../support/cleanup.ts';
+import type { TcpProxy } from '../support/tcp-proxy.ts';
+import { execute } from '../support/process.ts';
+import { proxyTo } from '../support/proxy-to.ts';
+import type { Rig } from './rig.ts';
 
 /** A network link that can be cut silently. */
 export interface SilentLink {

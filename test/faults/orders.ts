@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { held } from '../support/money.js';
-import { until } from '../support/until.js';
-import type { Rig } from './rig.js';
+import { held } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import type { Rig } from './rig.ts';
 
 export const ORDER = { userId: 'u1', amount: 1_000 };
 export const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

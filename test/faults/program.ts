@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
-import { startChild } from '../../src/launcher/process/child.js';
-import type { Child, Exit } from '../../src/launcher/process/child.js';
-import { until } from '../support/until.js';
+import { startChild } from '../../src/launcher/process/child.ts';
+import type { Child, Exit } from '../../src/launcher/process/child.ts';
+import { until } from '../support/until.ts';
 
 /** Longer than the processes' own shutdown timeout, which logs what blocked the shutdown. */
 const STOP_GRACE_MS = 60_000;

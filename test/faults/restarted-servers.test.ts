@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { heal } from '../support/heal.js';
-import { ended } from '../support/money.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { load } from './load.js';
-import { assertBoughtOnce, ASYNC, ORDER, SOLD_OUT, WAIT } from './orders.js';
-import { sharedRig } from './rig.js';
-import type { Rig } from './rig.js';
-import { FAST, IMMEDIATE } from './servers.js';
+import { heal } from '../support/heal.ts';
+import { ended } from '../support/money.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { load } from './load.ts';
+import { assertBoughtOnce, ASYNC, ORDER, SOLD_OUT, WAIT } from './orders.ts';
+import { sharedRig } from './rig.ts';
+import type { Rig } from './rig.ts';
+import { FAST, IMMEDIATE } from './servers.ts';
 
 describe('faults: a server stops or is overloaded', () => {
   let rig: Rig;

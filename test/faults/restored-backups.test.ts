@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { ended, held } from '../support/money.js';
-import { execute } from '../support/process.js';
-import { resetToStart } from '../support/reset.js';
-import { until } from '../support/until.js';
-import { retried } from '../support/wire.js';
-import { assertBoughtOnce, assertHolds, ASYNC, NOTHING, ORDER, WAIT } from './orders.js';
-import { startRig } from './rig.js';
-import type { Rig } from './rig.js';
-import { FAST } from './servers.js';
-import type { Server } from './servers.js';
+import { ended, held } from '../support/money.ts';
+import { execute } from '../support/process.ts';
+import { resetToStart } from '../support/reset.ts';
+import { until } from '../support/until.ts';
+import { retried } from '../support/wire.ts';
+import { assertBoughtOnce, assertHolds, ASYNC, NOTHING, ORDER, WAIT } from './orders.ts';
+import { startRig } from './rig.ts';
+import type { Rig } from './rig.ts';
+import { FAST } from './servers.ts';
+import type { Server } from './servers.ts';
 
 interface Placed {
   readonly key: string;

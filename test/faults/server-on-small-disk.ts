@@ -1,9 +1,9 @@
 /** A process that runs one server with its data on a small tmpfs, in its own mount namespace. */
 import { createInterface } from 'node:readline';
-import { execute } from '../support/process.js';
-import { databaseServer, FAST, temporalServer } from './servers.js';
-import type { DatabaseServer, Server } from './servers.js';
-import type { Reply } from './small-disk.js';
+import { execute } from '../support/process.ts';
+import { databaseServer, FAST, temporalServer } from './servers.ts';
+import type { DatabaseServer, Server } from './servers.ts';
+import type { Reply } from './small-disk.ts';
 
 const [kind, folder = '', megabytes = ''] = process.argv.slice(2);
 

@@ -1,16 +1,16 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.js';
-import type { PostgresServer } from '../../src/launcher/postgres/server.js';
-import { startChild } from '../../src/launcher/process/child.js';
-import type { Child } from '../../src/launcher/process/child.js';
-import { startTemporal } from '../../src/launcher/temporal/server.js';
-import type { TemporalServer } from '../../src/launcher/temporal/server.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
-import { temporalCli } from '../support/temporal-cli.js';
-import { until } from '../support/until.js';
+import { createDatabases, startPostgres } from '../../src/launcher/postgres/server.ts';
+import type { PostgresServer } from '../../src/launcher/postgres/server.ts';
+import { startChild } from '../../src/launcher/process/child.ts';
+import type { Child } from '../../src/launcher/process/child.ts';
+import { startTemporal } from '../../src/launcher/temporal/server.ts';
+import type { TemporalServer } from '../../src/launcher/temporal/server.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import type { DatabaseName } from '../../src/platform/postgres/migrate.ts';
+import { temporalCli } from '../support/temporal-cli.ts';
+import { until } from '../support/until.ts';
 
 /** A server that a test can stop and restart with the same port and data. */
 export interface Server {

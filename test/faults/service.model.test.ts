@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import * as fc from 'fast-check';
-import { ended } from '../support/money.js';
-import { SEED } from '../support/seed.js';
-import { retried } from '../support/wire.js';
-import type { WireResponse } from '../support/wire.js';
-import { assertHolds, ASYNC, ORDER, SOLD_OUT } from './orders.js';
-import { sharedRig } from './rig.js';
-import type { Rig, RoleName } from './rig.js';
+import { ended } from '../support/money.ts';
+import { SEED } from '../support/seed.ts';
+import { retried } from '../support/wire.ts';
+import type { WireResponse } from '../support/wire.ts';
+import { assertHolds, ASYNC, ORDER, SOLD_OUT } from './orders.ts';
+import { sharedRig } from './rig.ts';
+import type { Rig, RoleName } from './rig.ts';
 
 /** Each run takes seconds on real processes, so the default is low. Failures print their seed. */
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 5);

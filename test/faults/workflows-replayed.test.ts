@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { ended } from '../support/money.js';
-import { unreplayable } from '../support/replay.js';
-import { ORDER } from './orders.js';
-import { sharedRig } from './rig.js';
+import { ended } from '../support/money.ts';
+import { unreplayable } from '../support/replay.ts';
+import { ORDER } from './orders.ts';
+import { sharedRig } from './rig.ts';
 
 /** This file sorts last in the folder, so it sees the workflows of all tests on the shared rig. */
 describe('faults: after all earlier faults', () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { startChild } from '../../src/launcher/process/child.js';
-import { until } from '../support/until.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { startChild } from '../../src/launcher/process/child.ts';
+import { until } from '../support/until.ts';
 
 /** Writes numbered lines until SIGTERM, and then a last line. */
 const TALKER = `

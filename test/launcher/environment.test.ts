@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { servicesToStart } from '../../src/launcher/bundled-services.js';
-import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { temporaryFolder } from '../support/cleanup.js';
+import { servicesToStart } from '../../src/launcher/bundled-services.ts';
+import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { temporaryFolder } from '../support/cleanup.ts';
 
 describe('the environment of the processes of npm start', () => {
   const joiningWith = (env: Record<string, string>) =>

@@ -3,7 +3,7 @@ import fs from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { mock } from 'node:test';
-import { fullDiskUnder, watchDisk } from '../../src/launcher/full-disk.js';
+import { fullDiskUnder, watchDisk } from '../../src/launcher/full-disk.ts';
 
 const ROOMY = { bsize: 4_096, blocks: 1e6, bavail: 1e5, files: 1e6, ffree: 1e5 };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { stackSettings } from '../../src/launcher/environment.js';
-import { greeting } from '../../src/launcher/greeting.js';
-import { unreadEnvFileWarning } from '../../src/launcher/unread-env-file.js';
-import { loadSecretFiles } from '../../src/platform/config.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { stackSettings } from '../../src/launcher/environment.ts';
+import { greeting } from '../../src/launcher/greeting.ts';
+import { unreadEnvFileWarning } from '../../src/launcher/unread-env-file.ts';
+import { loadSecretFiles } from '../../src/platform/config.ts';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { access, chmod, chown, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canReach } from '../../src/launcher/postgres/account.js';
-import { outsideFolder, placeCluster } from '../../src/launcher/postgres/place.js';
+import { canReach } from '../../src/launcher/postgres/account.ts';
+import { outsideFolder, placeCluster } from '../../src/launcher/postgres/place.ts';
 import {
   folderOf,
   launchStack,
@@ -13,7 +13,7 @@ import {
   removeFolders,
   stackEnvironment,
   stackOf,
-} from '../support/launched-stack.js';
+} from '../support/launched-stack.ts';
 
 /** "nobody": every system has it, and it owns nothing. */
 const PLAIN_USER = { uid: 65_534, gid: 65_534 };

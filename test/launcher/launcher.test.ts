@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { access, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import type { ProcessName, Stack } from '../../src/launcher/stack-file.js';
+import type { ProcessName, Stack } from '../../src/launcher/stack-file.ts';
 import {
   folderOf,
   launchStack,
@@ -12,10 +12,10 @@ import {
   removeFolders,
   stackEnvironment,
   stackOf,
-} from '../support/launched-stack.js';
-import { startServer } from '../support/local-server.js';
-import type { TestProcess } from '../support/process.js';
-import { until } from '../support/until.js';
+} from '../support/launched-stack.ts';
+import { startServer } from '../support/local-server.ts';
+import type { TestProcess } from '../support/process.ts';
+import { until } from '../support/until.ts';
 
 // The tests share one stack and depend on their order, because a start takes seconds.
 describe('the embedded stack', function () {

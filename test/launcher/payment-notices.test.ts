@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { PAUSED } from '../support/fake-stripe/account.js';
-import { startFakeStripe } from '../support/fake-stripe/server.js';
-import { noticePrinter } from '../../src/launcher/payment-notices.js';
-import { newOrder, startOnFakeStripe } from '../services/stripe/service.js';
-import { built, ROOT } from '../support/build.js';
-import { removeFolders, stackEnvironment } from '../support/launched-stack.js';
-import { startProcess } from '../support/process.js';
+import { PAUSED } from '../support/fake-stripe/account.ts';
+import { startFakeStripe } from '../support/fake-stripe/server.ts';
+import { noticePrinter } from '../../src/launcher/payment-notices.ts';
+import { newOrder, startOnFakeStripe } from '../services/stripe/service.ts';
+import { built, ROOT } from '../support/build.ts';
+import { removeFolders, stackEnvironment } from '../support/launched-stack.ts';
+import { startProcess } from '../support/process.ts';
 
 describe('npm start in Stripe mode', () => {
   it('prints why Stripe rejects a token, and a fault of the account', async () => {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { removeStaleLock } from '../../src/launcher/postgres/lock.js';
-import { startProcess } from '../support/process.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { removeStaleLock } from '../../src/launcher/postgres/lock.ts';
+import { startProcess } from '../support/process.ts';
 
 describe('the lock file of a killed Postgres', () => {
   let folder: string;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import type { TemporalCliOptions } from '../../src/launcher/temporal/cli-options.js';
-import { downloadBySdk } from '../../src/launcher/temporal/cli-sdk.js';
-import { findTemporalCli } from '../../src/launcher/temporal/cli.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import type { TemporalCliOptions } from '../../src/launcher/temporal/cli-options.ts';
+import { downloadBySdk } from '../../src/launcher/temporal/cli-sdk.ts';
+import { findTemporalCli } from '../../src/launcher/temporal/cli.ts';
 
 describe('the search for a Temporal CLI', () => {
   let folder: string;

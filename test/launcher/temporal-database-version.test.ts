@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { compareVersions } from '../../src/launcher/temporal/cli-version.js';
-import { oldestServerFor } from '../../src/launcher/temporal/database-version.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { compareVersions } from '../../src/launcher/temporal/cli-version.ts';
+import { oldestServerFor } from '../../src/launcher/temporal/database-version.ts';
 
 describe('the oldest Temporal server that may open a database', () => {
   const banner = (version: string): string => `Temporal CLI 1.9.1 (Server ${version}, UI 2.54.1)\n`;

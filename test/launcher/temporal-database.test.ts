@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { chmod, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { startTemporal } from '../../src/launcher/temporal/server.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { temporalCli } from '../support/temporal-cli.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { startTemporal } from '../../src/launcher/temporal/server.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { temporalCli } from '../support/temporal-cli.ts';
 
 describe("the database of Temporal's server", () => {
   let folder: string;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { shopStepActivities } from '../../src/activities/checks-and-steps.js';
-import { postStep } from '../../src/activities/downstream.js';
-import { responseOf } from '../../src/orders/responses.js';
-import { detailsOf, shownDetailsOf } from '../../src/orders/steps.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { cancelledOutcome, pending } from '../../src/saga/model/index.js';
-import { startServer } from '../support/local-server.js';
-import { anOrder } from '../support/orders.js';
+import { shopStepActivities } from '../../src/activities/checks-and-steps.ts';
+import { postStep } from '../../src/activities/downstream.ts';
+import { responseOf } from '../../src/orders/responses.ts';
+import { detailsOf, shownDetailsOf } from '../../src/orders/steps.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { cancelledOutcome, pending } from '../../src/saga/model/index.ts';
+import { startServer } from '../support/local-server.ts';
+import { anOrder } from '../support/orders.ts';
 
 describe('a step in the code of the workflow', () => {
   for (const reason of ['an-undeclared-reason', 'constructor']) {

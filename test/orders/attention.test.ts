@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.js';
-import { workflowErrorOf } from '../../src/orders/store/attention.js';
-import { createOrderChanges } from '../../src/orders/store/order-changes.js';
-import { createOrderLists } from '../../src/orders/store/order-lists.js';
-import type { ListFilter } from '../../src/orders/store/order-lists.js';
-import { createOrderReader } from '../../src/orders/store/orders.js';
-import { createRefundStore } from '../../src/orders/store/refunds.js';
-import { anOrder, LIMITS } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { insertOrder, insertRefund } from '../webhooks/support.js';
+import { createOpenOrderMetrics } from '../../src/api/orders/open-order-metrics.ts';
+import { workflowErrorOf } from '../../src/orders/store/attention.ts';
+import { createOrderChanges } from '../../src/orders/store/order-changes.ts';
+import { createOrderLists } from '../../src/orders/store/order-lists.ts';
+import type { ListFilter } from '../../src/orders/store/order-lists.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
+import { createRefundStore } from '../../src/orders/store/refunds.ts';
+import { anOrder, LIMITS } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { insertOrder, insertRefund } from '../webhooks/support.ts';
 
 const PROCESSING = { status: 'processing', decision: null, plan: ['payment', 'inventory'] };
 const COMPENSATING = { status: 'compensating', decision: 'undo', reason: 'out-of-stock' };

@@ -4,16 +4,16 @@ import { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { createCommitCheck } from '../../src/orders/mirror/commit-check.js';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
-import { pendingSteps } from '../../src/saga/common/index.js';
-import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
-import { beforeCommitOf } from '../../src/worker/checked-commit.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { startServer } from '../support/local-server.js';
-import { anInput, boundOrders, LIMITS, orderStore, SILENT } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { createCommitCheck } from '../../src/orders/mirror/commit-check.ts';
+import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import { pendingSteps } from '../../src/saga/common/index.ts';
+import type { SagaStart, StepRecord } from '../../src/saga/common/index.ts';
+import { beforeCommitOf } from '../../src/worker/checked-commit.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { startServer } from '../support/local-server.ts';
+import { anInput, boundOrders, LIMITS, orderStore, SILENT } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 /** The check takes the latest end of a step as the time. This one is ahead of any clock, so no test is too slow. */
 const NOW_MS = Date.now() + 86_400_000;

@@ -4,12 +4,12 @@ import type { ConnectionLike } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { historyFromJSON } from '@temporalio/common/proto-utils';
 import { msToTs } from '@temporalio/common/time';
-import type { Order } from '../../src/domain/order.js';
-import type { RecordRef } from '../../src/saga/model/index.js';
-import { loadHistory } from '../support/history-files.js';
-import { boundOrders } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import type { Order } from '../../src/domain/order.ts';
+import type { RecordRef } from '../../src/saga/model/index.ts';
+import { loadHistory } from '../support/history-files.ts';
+import { boundOrders } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 const FOLDER = new URL('../workflows/histories/version-1/', import.meta.url);
 const COMPLETED = 2;

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import type { ReportedRefund } from '../../src/domain/payment-contract.js';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
-import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
-import { refundKeyOf } from '../../src/orders/store/refund-rows.js';
-import { createRefundStore } from '../../src/orders/store/refunds.js';
-import type { RefundStore } from '../../src/orders/store/refunds.js';
-import { limitsOf, parseConfig } from '../../src/platform/config.js';
-import { createLogger } from '../../src/platform/logger.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { insertOrder, insertRefund } from '../webhooks/support.js';
+import type { ReportedRefund } from '../../src/domain/payment-contract.ts';
+import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import { refundKeyOf } from '../../src/orders/store/refund-rows.ts';
+import { createRefundStore } from '../../src/orders/store/refunds.ts';
+import type { RefundStore } from '../../src/orders/store/refunds.ts';
+import { limitsOf, parseConfig } from '../../src/platform/config.ts';
+import { createLogger } from '../../src/platform/logger.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { insertOrder, insertRefund } from '../webhooks/support.ts';
 
 const UI = { namespace: 'default', temporalUiUrl: undefined };
 const STUCK = { status: 'needs_attention', steps: [{ name: 'refund', state: 'stuck' }] };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
-import type { Order } from '../../src/domain/order.js';
-import type { SagaStatus } from '../../src/saga/common/index.js';
-import type { SagaStore } from '../../src/saga/postgres/index.js';
-import { createOrderLists } from '../../src/orders/store/order-lists.js';
-import { createOrderReader } from '../../src/orders/store/orders.js';
-import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.js';
-import { pagesRead, plansOf } from '../support/plans.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import type { Order } from '../../src/domain/order.ts';
+import type { SagaStatus } from '../../src/saga/common/index.ts';
+import type { SagaStore } from '../../src/saga/postgres/index.ts';
+import { createOrderLists } from '../../src/orders/store/order-lists.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
+import { anInput, anOrder, LIMITS, orderStore } from '../support/orders.ts';
+import { pagesRead, plansOf } from '../support/plans.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 const [OLD, NEW, NEWEST] = [1, 2, 3].map((day) => new Date(Date.UTC(2026, 0, day, 12, 0, 0, 123)));
 

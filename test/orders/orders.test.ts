@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
-import type { Order } from '../../src/domain/order.js';
-import { responseOf } from '../../src/orders/responses.js';
-import type { SagaStore } from '../../src/saga/postgres/index.js';
-import { OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
-import { createOrderReader } from '../../src/orders/store/orders.js';
+import type { Order } from '../../src/domain/order.ts';
+import { responseOf } from '../../src/orders/responses.ts';
+import type { SagaStore } from '../../src/saga/postgres/index.ts';
+import { OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
 import {
   cancelledOutcome,
   CONFIRMED,
   isCompensated,
   pendingSteps,
-} from '../../src/saga/common/index.js';
-import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anInput, anOrder, LIMITS, orderStore, PLAN, workflowIdOf } from '../support/orders.js';
-import { createDatabase, lockWaiters, openPool } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { until } from '../support/until.js';
+} from '../../src/saga/common/index.ts';
+import type { Decision, SagaOutcome, StepRecord, StepState } from '../../src/saga/common/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anInput, anOrder, LIMITS, orderStore, PLAN, workflowIdOf } from '../support/orders.ts';
+import { createDatabase, lockWaiters, openPool } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
 
 describe('order store', () => {
   let database: TestDatabase;

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { createOrderPeriods } from '../../src/orders/store/order-periods.js';
-import { createOrderReader } from '../../src/orders/store/orders.js';
-import { migrate } from '../../src/platform/postgres/migrate.js';
-import { migratorOf } from '../../src/saga/internal/index.js';
-import { inTransaction } from '../../src/saga/postgres/index.js';
-import { LIMITS } from '../support/orders.js';
-import { pagesRead } from '../support/plans.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { SEED } from '../support/seed.js';
-import { CHANGED_PAGE, COUNT, RESOLVED } from './periods-of-0.6.0.js';
+import { createOrderPeriods } from '../../src/orders/store/order-periods.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
+import { migrate } from '../../src/platform/postgres/migrate.ts';
+import { migratorOf } from '../../src/saga/internal/index.ts';
+import { inTransaction } from '../../src/saga/postgres/index.ts';
+import { LIMITS } from '../support/orders.ts';
+import { pagesRead } from '../support/plans.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { SEED } from '../support/seed.ts';
+import { CHANGED_PAGE, COUNT, RESOLVED } from './periods-of-0.6.0.ts';
 
 const HOUR_MS = 3_600_000;
 

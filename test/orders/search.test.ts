@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
-import { createOrderLists } from '../../src/orders/store/order-lists.js';
-import type { ListFilter, ListPosition } from '../../src/orders/store/order-lists.js';
-import { migrate } from '../../src/platform/postgres/migrate.js';
-import { migratorOf } from '../../src/saga/internal/index.js';
-import { LIMITS } from '../support/orders.js';
-import { createDatabase, openPool } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { until } from '../support/until.js';
-import { insertOrder } from '../webhooks/support.js';
+import { createOrderLists } from '../../src/orders/store/order-lists.ts';
+import type { ListFilter, ListPosition } from '../../src/orders/store/order-lists.ts';
+import { migrate } from '../../src/platform/postgres/migrate.ts';
+import { migratorOf } from '../../src/saga/internal/index.ts';
+import { LIMITS } from '../support/orders.ts';
+import { createDatabase, openPool } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
+import { insertOrder } from '../webhooks/support.ts';
 
 const MIGRATIONS = {
   folder: new URL('../../migrations/orders', import.meta.url),

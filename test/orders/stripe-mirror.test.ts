@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
-import { ApiError } from '../support/fake-stripe/account.js';
-import { startFakeStripe } from '../support/fake-stripe/server.js';
-import type { FakeStripe } from '../support/fake-stripe/server.js';
-import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
-import { command } from '../cli/command.js';
-import { startStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startReceiver } from '../webhooks/support.js';
-import type { Event, Receiver } from '../webhooks/support.js';
+import { ApiError } from '../support/fake-stripe/account.ts';
+import { startFakeStripe } from '../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../support/fake-stripe/server.ts';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
+import { command } from '../cli/command.ts';
+import { startStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startReceiver } from '../webhooks/support.ts';
+import type { Event, Receiver } from '../webhooks/support.ts';
 
 const SECRET = 'whsec_test';
 const ORDER = { userId: 'u1', amount: 4_500, currency: 'USD', paymentMethod: 'pm_card_visa' };

@@ -1,6 +1,6 @@
-import { createRandom } from '../support/random.js';
-import { SEED } from '../support/seed.js';
-import { CELLS, itHolds } from './grid.js';
+import { createRandom } from '../support/random.ts';
+import { SEED } from '../support/seed.ts';
+import { CELLS, itHolds } from './grid.ts';
 
 const CELLS_PER_SCOPE = 2;
 

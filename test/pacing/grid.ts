@@ -1,12 +1,12 @@
 /** Crosses what a limit is about with how it counts, and with the orders around it. Deadlines are the default ones. */
 import assert from 'node:assert/strict';
-import { createRandom } from '../support/random.js';
-import type { Random } from '../support/random.js';
-import { tokenBucket } from '../support/token-bucket.js';
-import { SEED } from '../support/seed.js';
-import { countingRejections, fixedWindow } from './limit-shapes.js';
-import { arrivals, simulate } from './simulation.js';
-import type { EndedStep, Step } from './simulation.js';
+import { createRandom } from '../support/random.ts';
+import type { Random } from '../support/random.ts';
+import { tokenBucket } from '../support/token-bucket.ts';
+import { SEED } from '../support/seed.ts';
+import { countingRejections, fixedWindow } from './limit-shapes.ts';
+import { arrivals, simulate } from './simulation.ts';
+import type { EndedStep, Step } from './simulation.ts';
 
 /** What an order has that the limit is about. */
 interface Mark {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { createRandom } from '../support/random.js';
-import { tokenBucket } from '../support/token-bucket.js';
-import { countingRejections, fixedWindow } from './limit-shapes.js';
-import { arrivals, simulate, sleep } from './simulation.js';
-import type { EndedStep, Step } from './simulation.js';
+import { createRandom } from '../support/random.ts';
+import { tokenBucket } from '../support/token-bucket.ts';
+import { countingRejections, fixedWindow } from './limit-shapes.ts';
+import { arrivals, simulate, sleep } from './simulation.ts';
+import type { EndedStep, Step } from './simulation.ts';
 
 // All times are on a fake clock, so each figure is the same in every run.
 const atMost = (value: number, bound: number) => assert.ok(value <= bound, `${value} > ${bound}`);

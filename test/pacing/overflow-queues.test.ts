@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ActivitySlotInfo, CustomSlotSupplier, TunerHolder } from '@temporalio/worker';
-import { createOverflowQueues, isExpectedWarning } from '../../src/pacing/overflow-queues.js';
+import { createOverflowQueues, isExpectedWarning } from '../../src/pacing/overflow-queues.ts';
 
 describe('an overflow queue', () => {
   it('stops polling while 300 tasks run, and goes on when one ends', async () => {

@@ -5,12 +5,12 @@ import { install } from '@sinonjs/fake-timers';
 import type { Clock } from '@sinonjs/fake-timers';
 import { asyncLocalStorage } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { createRandom } from '../support/random.js';
-import { createOverflowQueues } from '../../src/pacing/overflow-queues.js';
-import { callAtPace } from '../../src/pacing/paced-call.js';
-import { subjectsOf } from '../../src/pacing/limit-scope.js';
-import type { Body } from '../../src/platform/downstream/response.js';
-import type { Overflow } from '../../src/saga/internal/index.js';
+import { createRandom } from '../support/random.ts';
+import { createOverflowQueues } from '../../src/pacing/overflow-queues.ts';
+import { callAtPace } from '../../src/pacing/paced-call.ts';
+import { subjectsOf } from '../../src/pacing/limit-scope.ts';
+import type { Body } from '../../src/platform/downstream/response.ts';
+import type { Overflow } from '../../src/saga/internal/index.ts';
 
 const POLLS = 3;
 const STEP_TIMEOUT_MS = 10_000;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { mock } from 'node:test';
-import { createThrottle } from '../../src/pacing/throttle.js';
-import type { Throttle, Turn } from '../../src/pacing/throttle.js';
+import { createThrottle } from '../../src/pacing/throttle.ts';
+import type { Throttle, Turn } from '../../src/pacing/throttle.ts';
 
 describe('the throttle of a service', () => {
   let nowMs: number;

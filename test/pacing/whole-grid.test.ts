@@ -1,4 +1,4 @@
-import { CELLS, itHolds } from './grid.js';
+import { CELLS, itHolds } from './grid.ts';
 
 describe('the whole grid of rate limits', () => {
   itHolds(CELLS);

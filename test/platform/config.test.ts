@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { ConfigError, parseConfig, serviceOf } from '../../src/platform/config.js';
-import type { Environment } from '../../src/platform/config.js';
-import { temporalConfig } from '../../src/platform/temporal/connect.js';
+import { ConfigError, parseConfig, serviceOf } from '../../src/platform/config.ts';
+import type { Environment } from '../../src/platform/config.ts';
+import { temporalConfig } from '../../src/platform/temporal/connect.ts';
 
 describe('the environment', () => {
   it('is rejected with one line per invalid variable, and without their secrets', () => {

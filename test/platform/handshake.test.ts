@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { ENTRY_POINTS } from '../../scripts/entry-points.js';
-import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.js';
-import { built, ROOT } from '../support/build.js';
-import { runProcess } from '../support/process.js';
+import { ENTRY_POINTS } from '../../scripts/entry-points.ts';
+import { PROCESS_SCRIPTS } from '../../src/launcher/entry-points.ts';
+import { built, ROOT } from '../support/build.ts';
+import { runProcess } from '../support/process.ts';
 
 const REPORT_AT_EXIT = `data:text/javascript,
   import net from 'node:net';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { built } from '../support/build.js';
+import { built } from '../support/build.ts';
 
 const LOGGER = fileURLToPath(new URL('../../dist/platform/logger.js', import.meta.url));
 

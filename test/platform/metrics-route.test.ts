@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { pino } from 'pino';
-import { createHttpApp } from '../../src/platform/http/app.js';
-import { addMetricsRoute } from '../../src/platform/metrics/route.js';
+import { createHttpApp } from '../../src/platform/http/app.ts';
+import { addMetricsRoute } from '../../src/platform/metrics/route.ts';
 
 describe('GET /metrics', () => {
   async function scrape(token: string | undefined, headers: Record<string, string>) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseMoment } from '../../src/util/moment.js';
+import { parseMoment } from '../../src/util/moment.ts';
 
 describe('a time with an offset', () => {
   for (const text of [

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { parseConfig, serviceOf } from '../../src/platform/config.js';
-import { isSecret } from '../../src/platform/secret-files.js';
-import { SETTINGS, usedByProcess } from '../../src/platform/settings/index.js';
-import { temporalConfig } from '../../src/platform/temporal/connect.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { parseConfig, serviceOf } from '../../src/platform/config.ts';
+import { isSecret } from '../../src/platform/secret-files.ts';
+import { SETTINGS, usedByProcess } from '../../src/platform/settings/index.ts';
+import { temporalConfig } from '../../src/platform/temporal/connect.ts';
 
 describe('a secret in a file', () => {
   let folder: string;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { SHOP_FIELD_FLAWS } from '../../src/platform/downstream/details.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { SHOP_FIELD_FLAWS } from '../../src/platform/downstream/details.ts';
 
 describe('ORDER_CHECKS and ORDER_STEPS', () => {
   it('keep their order, credentials, query and last slash, and use the proxy', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { built, ROOT } from '../support/build.js';
+import { built, ROOT } from '../support/build.ts';
 
 /** A server that logs more than a pipe holds, and then gets a signal or crashes. */
 const program = (end: string, begin: string) => `

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { OUTCOME_PROBLEMS } from '../../src/orders/responses.js';
-import { stepOf } from '../../src/saga/model/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { alertRules } from '../support/alerts.js';
+import { OUTCOME_PROBLEMS } from '../../src/orders/responses.ts';
+import { stepOf } from '../../src/saga/model/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { alertRules } from '../support/alerts.ts';
 
 /** The customer, the bank or the shop has decided these. A new reason needs an alert, or a place here. */
 const DECISIONS = [

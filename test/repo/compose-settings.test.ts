@@ -3,12 +3,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
-import { parseConfig } from '../../src/platform/config.js';
-import { requireNamedProvider } from '../../src/platform/payment-config.js';
-import { SETTINGS } from '../../src/platform/settings/index.js';
-import { ALL_SERVERS } from '../../src/platform/settings/setting.js';
-import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.js';
-import { ROOT } from '../support/build.js';
+import { parseConfig } from '../../src/platform/config.ts';
+import { requireNamedProvider } from '../../src/platform/payment-config.ts';
+import { SETTINGS } from '../../src/platform/settings/index.ts';
+import { ALL_SERVERS } from '../../src/platform/settings/setting.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.ts';
+import { ROOT } from '../support/build.ts';
 
 interface Service {
   readonly image?: string;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { ESLint } from 'eslint';
-import { ROOT } from '../support/build.js';
-import { workflowBundle } from '../support/workflow-bundle.js';
+import { ROOT } from '../support/build.ts';
+import { workflowBundle } from '../support/workflow-bundle.ts';
 
 const RULE = 'local/no-module-state';
 

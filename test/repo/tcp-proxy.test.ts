@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import type { TcpProxy } from '../support/tcp-proxy.js';
-import { proxyTo } from '../support/proxy-to.js';
-import { until } from '../support/until.js';
+import type { TcpProxy } from '../support/tcp-proxy.ts';
+import { proxyTo } from '../support/proxy-to.ts';
+import { until } from '../support/until.ts';
 
 describe('the TCP proxy', () => {
   let arrived = '';

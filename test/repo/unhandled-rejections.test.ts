@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { MOCHA, ROOT } from '../support/build.js';
-import { runProcess } from '../support/process.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { MOCHA, ROOT } from '../support/build.ts';
+import { runProcess } from '../support/process.ts';
 
 const LOSE = `void Promise.reject(new Error('the cause'))`;
 

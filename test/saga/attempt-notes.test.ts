@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { SAGA_FAILURES } from '../../src/saga/common/index.js';
-import type { StepContext } from '../../src/saga/common/index.js';
-import { noteOfError } from '../../src/saga/worker/attempt-notes.js';
+import { SAGA_FAILURES } from '../../src/saga/common/index.ts';
+import type { StepContext } from '../../src/saga/common/index.ts';
+import { noteOfError } from '../../src/saga/worker/attempt-notes.ts';
 
 const OVERFLOW = ApplicationFailure.create({
   type: SAGA_FAILURES.stepLimited,

@@ -5,16 +5,16 @@ import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
-import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
-import type { SagaOptions } from '../../src/saga/client/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { QUIET, startTripRig } from '../support/trip-rig.js';
-import type { TripRig } from '../support/trip-rig.js';
-import { visaSaga } from '../support/trip-workflows.js';
-import type { Trip } from '../support/trip-workflows.js';
-import { until } from '../support/until.js';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.ts';
+import type { SagaOptions } from '../../src/saga/client/index.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { QUIET, startTripRig } from '../support/trip-rig.ts';
+import type { TripRig } from '../support/trip-rig.ts';
+import { visaSaga } from '../support/trip-workflows.ts';
+import type { Trip } from '../support/trip-workflows.ts';
+import { until } from '../support/until.ts';
 
 describe('a backlog of sagas', () => {
   let rig: TripRig;

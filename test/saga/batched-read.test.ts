@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { batchedRead } from '../../src/saga/postgres/batched-read.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { batchedRead } from '../../src/saga/postgres/batched-read.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 describe('a batched read', () => {
   let database: TestDatabase;

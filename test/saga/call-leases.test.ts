@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import type { SagaRuntime } from '../../src/saga/client/bound-saga.js';
-import { pendingSteps } from '../../src/saga/common/index.js';
-import type { StepContext } from '../../src/saga/common/index.js';
-import { leaseCall } from '../../src/saga/worker/leased-call.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anInput, orderStore, PLAN } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import type { SagaRuntime } from '../../src/saga/client/bound-saga.ts';
+import { pendingSteps } from '../../src/saga/common/index.ts';
+import type { StepContext } from '../../src/saga/common/index.ts';
+import { leaseCall } from '../../src/saga/worker/leased-call.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anInput, orderStore, PLAN } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 describe('the lease of a stuck compensation', () => {
   let database: TestDatabase;

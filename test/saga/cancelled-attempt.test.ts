@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ActivityCancellationDetails } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import type { StepContext } from '../../src/saga/common/index.js';
-import { runAttempt } from '../../src/saga/worker/attempt.js';
+import type { StepContext } from '../../src/saga/common/index.ts';
+import { runAttempt } from '../../src/saga/worker/attempt.ts';
 
 const CAUSES = {
   'an operator’s action': { cancelRequested: true },

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
-import { purgeOnce } from '../../src/saga/client/index.js';
-import { sagaStore } from '../../src/saga/postgres/index.js';
-import { loseWorkflow } from '../support/background.js';
-import { resetTo } from '../support/reset.js';
-import { soldOut, startTourRig } from '../support/tour-rig.js';
-import type { TourRig } from '../support/tour-rig.js';
-import { tourSaga } from '../support/tour-workflows.js';
-import type { Tour } from '../support/tour-workflows.js';
-import { fail, reject } from '../support/trip-rig.js';
-import { until } from '../support/until.js';
+import { purgeOnce } from '../../src/saga/client/index.ts';
+import { sagaStore } from '../../src/saga/postgres/index.ts';
+import { loseWorkflow } from '../support/background.ts';
+import { resetTo } from '../support/reset.ts';
+import { soldOut, startTourRig } from '../support/tour-rig.ts';
+import type { TourRig } from '../support/tour-rig.ts';
+import { tourSaga } from '../support/tour-workflows.ts';
+import type { Tour } from '../support/tour-workflows.ts';
+import { fail, reject } from '../support/trip-rig.ts';
+import { until } from '../support/until.ts';
 
 /** A user's table, whose times are rounded. */
 async function ownTable(pool: pg.Pool) {

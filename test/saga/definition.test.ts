@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { stepOf } from '../../src/saga/common/index.js';
-import { warnOfMisspeltDetails } from '../../src/saga/worker/setup-checks.js';
-import { defineForwardSaga, defineSaga, forwardWorkflow } from '../../src/saga/workflow/index.js';
-import type { Saga } from '../../src/saga/workflow/index.js';
-import { tripSaga } from '../support/trip-workflows.js';
-import type { Trip, TripActivities } from '../support/trip-workflows.js';
+import { stepOf } from '../../src/saga/common/index.ts';
+import { warnOfMisspeltDetails } from '../../src/saga/worker/setup-checks.ts';
+import { defineForwardSaga, defineSaga, forwardWorkflow } from '../../src/saga/workflow/index.ts';
+import type { Saga } from '../../src/saga/workflow/index.ts';
+import { tripSaga } from '../support/trip-workflows.ts';
+import type { Trip, TripActivities } from '../support/trip-workflows.ts';
 
 const define = defineSaga<Trip, TripActivities>();
 const { flight } = tripSaga.steps;

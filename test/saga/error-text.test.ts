@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common';
-import { DEADLINE_ERROR } from '../../src/saga/common/index.js';
-import { messageOf } from '../../src/saga/workflow/progress.js';
+import { DEADLINE_ERROR } from '../../src/saga/common/index.ts';
+import { messageOf } from '../../src/saga/workflow/progress.ts';
 
 describe('the error in a step’s record', () => {
   const timedOut = (cause?: Error) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { historyFromJSON } from '@temporalio/common/proto-utils';
-import { localActivityOf } from '../../src/saga/client/temporal/history.js';
-import { loadHistory } from '../support/history-files.js';
+import { localActivityOf } from '../../src/saga/client/temporal/history.ts';
+import { loadHistory } from '../support/history-files.ts';
 
 const marker = (text: string, markerName = 'core_local_activity') => ({
   markerRecordedEventAttributes: {

@@ -7,11 +7,11 @@ import { Client } from '@temporalio/client';
 import express from 'express';
 import Fastify from 'fastify';
 import { Hono } from 'hono';
-import { TemporalTimeout } from '../../src/saga/client/temporal/errors.js';
-import { idempotentStart } from '../../src/saga/fastify/index.js';
-import { startTourRig } from '../support/tour-rig.js';
-import type { TourRig } from '../support/tour-rig.js';
-import type { Tour } from '../support/tour-workflows.js';
+import { TemporalTimeout } from '../../src/saga/client/temporal/errors.ts';
+import { idempotentStart } from '../../src/saga/fastify/index.ts';
+import { startTourRig } from '../support/tour-rig.ts';
+import type { TourRig } from '../support/tour-rig.ts';
+import type { Tour } from '../support/tour-workflows.ts';
 
 type Body = Omit<Tour, 'id'>;
 const tenant = 'me';

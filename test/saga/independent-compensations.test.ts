@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
 import type { Connection, WorkflowHandle } from '@temporalio/client';
-import { repairWorkflowId } from '../../src/saga/common/index.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { timeSkippingConnection } from '../support/time-skipping.js';
-import { gate, soldOut, startTourRig } from '../support/tour-rig.js';
-import type { Script, TourRig } from '../support/tour-rig.js';
-import { independentTourSaga, tourSaga } from '../support/tour-workflows.js';
-import { reject } from '../support/trip-rig.js';
-import { until } from '../support/until.js';
+import { repairWorkflowId } from '../../src/saga/common/index.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { timeSkippingConnection } from '../support/time-skipping.ts';
+import { gate, soldOut, startTourRig } from '../support/tour-rig.ts';
+import type { Script, TourRig } from '../support/tour-rig.ts';
+import { independentTourSaga, tourSaga } from '../support/tour-workflows.ts';
+import { reject } from '../support/trip-rig.ts';
+import { until } from '../support/until.ts';
 
 describe('the order of a saga’s compensations', () => {
   let rig: TourRig;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { getEventListeners, once } from 'node:events';
-import { createLeases } from '../../src/saga/postgres/leases.js';
-import type { Leases } from '../../src/saga/postgres/leases.js';
-import { keepLeasedRounds } from '../../src/saga/worker/leased-rounds.js';
-import type { LeasedRounds } from '../../src/saga/worker/leased-rounds.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { until } from '../support/until.js';
+import { createLeases } from '../../src/saga/postgres/leases.ts';
+import type { Leases } from '../../src/saga/postgres/leases.ts';
+import { keepLeasedRounds } from '../../src/saga/worker/leased-rounds.ts';
+import type { LeasedRounds } from '../../src/saga/worker/leased-rounds.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
 
 describe('a lease', () => {
   let database: TestDatabase;

@@ -4,15 +4,15 @@ import { mock } from 'node:test';
 import { activityInfo } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
-import type { BoundSaga } from '../../src/saga/client/index.js';
-import { isIdleOrBackingOff, lookUp } from '../../src/saga/client/temporal/runs.js';
-import { untilClosed } from '../support/background.js';
-import { openLibraryServers } from '../support/library-servers.js';
-import { payoutSaga } from '../support/tour-workflows.js';
-import { actionsOn, QUIET, reject } from '../support/trip-rig.js';
-import { tripSaga } from '../support/trip-workflows.js';
-import { until } from '../support/until.js';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.ts';
+import type { BoundSaga } from '../../src/saga/client/index.ts';
+import { isIdleOrBackingOff, lookUp } from '../../src/saga/client/temporal/runs.ts';
+import { untilClosed } from '../support/background.ts';
+import { openLibraryServers } from '../support/library-servers.ts';
+import { payoutSaga } from '../support/tour-workflows.ts';
+import { actionsOn, QUIET, reject } from '../support/trip-rig.ts';
+import { tripSaga } from '../support/trip-workflows.ts';
+import { until } from '../support/until.ts';
 
 const backOff = () => ApplicationFailure.create({ message: 'timed out', nextRetryDelay: '1 hour' });
 

@@ -3,8 +3,8 @@ import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { PRIORITIES } from '../../src/saga/common/index.js';
-import { lowerPriorityOfRetries } from '../../src/saga/worker/lower-priority.js';
+import { PRIORITIES } from '../../src/saga/common/index.ts';
+import { lowerPriorityOfRetries } from '../../src/saga/worker/lower-priority.ts';
 
 const PERMISSION_DENIED = 7;
 const UNIMPLEMENTED = 12;

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
-import { temporaryFolder } from '../support/cleanup.js';
-import { applyMigrations, migratorOf } from '../../src/saga/internal/index.js';
-import { borrow } from '../../src/saga/postgres/borrow.js';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { applyMigrations, migratorOf } from '../../src/saga/internal/index.ts';
+import { borrow } from '../../src/saga/postgres/borrow.ts';
+import { migrate } from '../../src/saga/postgres/index.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 describe("the library's migrate, with its tables in the public schema,", () => {
   let database: TestDatabase;

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import pg from 'pg';
-import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
-import type { BoundSaga } from '../../src/saga/client/index.js';
-import { sagaStore } from '../../src/saga/postgres/index.js';
-import { defaultTable } from '../../src/saga/postgres/table.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { expectBug } from '../support/bugs.js';
-import { gate, startTourRig } from '../support/tour-rig.js';
-import type { TourRig } from '../support/tour-rig.js';
-import { staySaga, tourSaga } from '../support/tour-workflows.js';
-import type { Tour } from '../support/tour-workflows.js';
-import { until } from '../support/until.js';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.ts';
+import type { BoundSaga } from '../../src/saga/client/index.ts';
+import { sagaStore } from '../../src/saga/postgres/index.ts';
+import { defaultTable } from '../../src/saga/postgres/table.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import { expectBug } from '../support/bugs.ts';
+import { gate, startTourRig } from '../support/tour-rig.ts';
+import type { TourRig } from '../support/tour-rig.ts';
+import { staySaga, tourSaga } from '../support/tour-workflows.ts';
+import type { Tour } from '../support/tour-workflows.ts';
+import { until } from '../support/until.ts';
 
 async function renameSql(verb: string): Promise<string> {
   const manual = await readFile(new URL('../../docs/library.md', import.meta.url), 'utf8');

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { nextAction, statusesToRelease } from '../../src/saga/client/recovery/next-action.js';
-import type { Action } from '../../src/saga/client/recovery/next-action.js';
-import type { RunningRun } from '../../src/saga/client/temporal/runs.js';
-import { earlierRunOf, MAX_STUCK_BACKOFF_MS, WORKFLOW_NOTE } from '../../src/saga/common/index.js';
-import type { OpenSaga } from '../../src/saga/postgres/store.js';
+import { nextAction, statusesToRelease } from '../../src/saga/client/recovery/next-action.ts';
+import type { Action } from '../../src/saga/client/recovery/next-action.ts';
+import type { RunningRun } from '../../src/saga/client/temporal/runs.ts';
+import { earlierRunOf, MAX_STUCK_BACKOFF_MS, WORKFLOW_NOTE } from '../../src/saga/common/index.ts';
+import type { OpenSaga } from '../../src/saga/postgres/store.ts';
 
 const NOW = new Date('2030-01-01T00:00:00Z');
 const LONG_AGO = new Date(NOW.getTime() - MAX_STUCK_BACKOFF_MS).toISOString();

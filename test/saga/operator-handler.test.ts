@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { SagaView } from '../../src/saga/client/index.js';
-import { operatorHandler } from '../../src/saga/http/index.js';
-import type { OperatorAccess } from '../../src/saga/http/index.js';
-import { soldOut, startTourRig } from '../support/tour-rig.js';
-import type { TourRig } from '../support/tour-rig.js';
-import { reject } from '../support/trip-rig.js';
-import { until } from '../support/until.js';
+import type { SagaView } from '../../src/saga/client/index.ts';
+import { operatorHandler } from '../../src/saga/http/index.ts';
+import type { OperatorAccess } from '../../src/saga/http/index.ts';
+import { soldOut, startTourRig } from '../support/tour-rig.ts';
+import type { TourRig } from '../support/tour-rig.ts';
+import { reject } from '../support/trip-rig.ts';
+import { until } from '../support/until.ts';
 
 type Json = SagaView<unknown> & { sagas: SagaView<unknown>[]; code: string; message: string };
 

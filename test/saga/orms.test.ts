@@ -4,10 +4,10 @@ import { drizzle } from 'drizzle-orm/node-postgres';
 import { pgTable, text } from 'drizzle-orm/pg-core';
 import { Kysely, PostgresDialect } from 'kysely';
 import pg from 'pg';
-import { applyOnce, compensateOnce } from '../../src/saga/participant/index.js';
-import { inTransaction, migrate } from '../../src/saga/postgres/index.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { applyOnce, compensateOnce } from '../../src/saga/participant/index.ts';
+import { inTransaction, migrate } from '../../src/saga/postgres/index.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 interface Tables {
   orgs: { slug: string };

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import type pg from 'pg';
-import { responseOf } from '../../src/orders/responses.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { listenForOutcomes } from '../../src/saga/postgres/index.js';
-import type { OutcomeFeed } from '../../src/saga/postgres/index.js';
-import { announceOutcome, OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.js';
-import type { Notice } from '../../src/saga/postgres/outcome-feed.js';
-import { createDatabase, openPool } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { proxyTo } from '../support/proxy-to.js';
-import { until } from '../support/until.js';
+import { responseOf } from '../../src/orders/responses.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { listenForOutcomes } from '../../src/saga/postgres/index.ts';
+import type { OutcomeFeed } from '../../src/saga/postgres/index.ts';
+import { announceOutcome, OUTCOME_CHANNEL } from '../../src/saga/postgres/outcome-feed.ts';
+import type { Notice } from '../../src/saga/postgres/outcome-feed.ts';
+import { createDatabase, openPool } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { proxyTo } from '../support/proxy-to.ts';
+import { until } from '../support/until.ts';
 
 const RESPONSE = responseOf({ answerVersion: 1, status: 'confirmed' }, 'ORD-1', 'w', {});
 

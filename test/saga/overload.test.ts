@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { createGate } from '../../src/saga/client/temporal/calls.js';
-import { Overloaded } from '../../src/saga/postgres/index.js';
+import { createGate } from '../../src/saga/client/temporal/calls.ts';
+import { Overloaded } from '../../src/saga/postgres/index.ts';
 
 const LONG_WAIT_MS = 1_000_000;
 

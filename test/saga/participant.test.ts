@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { applyOnce, compensateOnce } from '../../src/saga/participant/index.js';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { applyOnce, compensateOnce } from '../../src/saga/participant/index.ts';
+import { migrate } from '../../src/saga/postgres/index.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 describe('applyOnce and compensateOnce', () => {
   let database: TestDatabase;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readPreference } from '../../src/saga/client/start/prefer.js';
+import { readPreference } from '../../src/saga/client/start/prefer.ts';
 
 /** The header, the seconds to wait, and the value of `Preference-Applied`. */
 const UNDERSTOOD: readonly (readonly [string, number, string])[] = [

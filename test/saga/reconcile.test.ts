@@ -10,12 +10,12 @@ import {
 import { msToTs } from '@temporalio/common/time';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
-import { bindSaga } from '../../src/saga/client/index.js';
-import type { BoundSaga, SagaOptions } from '../../src/saga/client/index.js';
-import { Overloaded } from '../../src/saga/postgres/index.js';
-import { createMaintenance } from '../../src/saga/worker/maintenance-activities.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.js';
+import { bindSaga } from '../../src/saga/client/index.ts';
+import type { BoundSaga, SagaOptions } from '../../src/saga/client/index.ts';
+import { Overloaded } from '../../src/saga/postgres/index.ts';
+import { createMaintenance } from '../../src/saga/worker/maintenance-activities.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anInput, anOrder, LIMITS, memoOf } from '../support/orders.ts';
 
 const SECOND_MS = 1_000;
 

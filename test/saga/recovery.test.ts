@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import { TypedSearchAttributes } from '@temporalio/common';
-import { bindSaga } from '../../src/saga/client/index.js';
-import type { SagaOptions } from '../../src/saga/client/index.js';
-import { repairWorkflowId } from '../../src/saga/common/index.js';
-import type { OpenSaga } from '../../src/saga/postgres/store.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anInput, LIMITS, memoOf } from '../support/orders.js';
+import { bindSaga } from '../../src/saga/client/index.ts';
+import type { SagaOptions } from '../../src/saga/client/index.ts';
+import { repairWorkflowId } from '../../src/saga/common/index.ts';
+import type { OpenSaga } from '../../src/saga/postgres/store.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anInput, LIMITS, memoOf } from '../support/orders.ts';
 
 describe('a compensating order whose workflow no worker can continue', () => {
   it('is repaired, although no client has cancelled it', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { historyFiles } from '../support/history-files.js';
-import { itReplays } from '../support/stored-replays.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { TOUR_HISTORIES, TOUR_RECORDINGS } from './histories/recordings.js';
+import { historyFiles } from '../support/history-files.ts';
+import { itReplays } from '../support/stored-replays.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { TOUR_HISTORIES, TOUR_RECORDINGS } from './histories/recordings.ts';
 
 const files = historyFiles(TOUR_HISTORIES);
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { allowedDelayMs } from '../../src/saga/common/index.js';
+import { allowedDelayMs } from '../../src/saga/common/index.ts';
 
 const HOUR_MS = 3_600_000;
 

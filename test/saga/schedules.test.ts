@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { mock } from 'node:test';
 import type { Client } from '@temporalio/client';
-import { connectTemporal } from '../../src/platform/temporal/connect.js';
-import { keepSchedules, putSchedules } from '../../src/saga/worker/schedules.js';
-import type { SeenRuns } from '../../src/saga/worker/schedules.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
+import { connectTemporal } from '../../src/platform/temporal/connect.ts';
+import { keepSchedules, putSchedules } from '../../src/saga/worker/schedules.ts';
+import type { SeenRuns } from '../../src/saga/worker/schedules.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { until } from '../support/until.ts';
 
 describe('the schedules', () => {
   afterEach(() => mock.restoreAll());

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { defaultFailureConverter, defaultPayloadConverter } from '@temporalio/common';
 import type { ProtoFailure } from '@temporalio/common';
-import type { SagaStart, StepContext } from '../../src/saga/common/index.js';
-import type { StepCall } from '../../src/saga/workflow/local-step.js';
-import { scheduleStep } from '../../src/saga/workflow/start-over.js';
-import type { Scheduler } from '../../src/saga/workflow/start-over.js';
-import { anInput, anOlderInput } from '../support/orders.js';
+import type { SagaStart, StepContext } from '../../src/saga/common/index.ts';
+import type { StepCall } from '../../src/saga/workflow/local-step.ts';
+import { scheduleStep } from '../../src/saga/workflow/start-over.ts';
+import type { Scheduler } from '../../src/saga/workflow/start-over.ts';
+import { anInput, anOlderInput } from '../support/orders.ts';
 
 const DEADLINE_MS = 300_000;
 const [SCHEDULE_TO_START, SCHEDULE_TO_CLOSE] = [2, 3];

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { pendingSteps, withNotes } from '../../src/saga/common/index.js';
-import type { SagaStatus, StepRecord } from '../../src/saga/common/index.js';
-import { createNoteWriter } from '../../src/saga/worker/note-writer.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { anInput, orderStore } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { until } from '../support/until.js';
+import { pendingSteps, withNotes } from '../../src/saga/common/index.ts';
+import type { SagaStatus, StepRecord } from '../../src/saga/common/index.ts';
+import { createNoteWriter } from '../../src/saga/worker/note-writer.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { anInput, orderStore } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
 
 describe('step notes', () => {
   type Fields = Partial<StepRecord>;

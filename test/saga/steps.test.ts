@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { expectBug } from '../support/bugs.js';
-import { replay } from '../support/replay.js';
-import { resetToStart } from '../support/reset.js';
-import { gate, soldOut, startTourRig } from '../support/tour-rig.js';
-import type { TourRig } from '../support/tour-rig.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { reject } from '../support/trip-rig.js';
-import { until } from '../support/until.js';
+import { expectBug } from '../support/bugs.ts';
+import { replay } from '../support/replay.ts';
+import { resetToStart } from '../support/reset.ts';
+import { gate, soldOut, startTourRig } from '../support/tour-rig.ts';
+import type { TourRig } from '../support/tour-rig.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { reject } from '../support/trip-rig.ts';
+import { until } from '../support/until.ts';
 
 const compensations = (calls: readonly string[]) =>
   calls.filter((call) => call.startsWith('comp:')).map((call) => call.slice('comp:'.length));

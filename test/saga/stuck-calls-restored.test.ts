@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
-import { loseWorkflow } from '../support/background.js';
-import { resetToStart } from '../support/reset.js';
-import { actionsOn, reject, rejectFlight, startTripRig } from '../support/trip-rig.js';
-import type { TripRig } from '../support/trip-rig.js';
-import { until } from '../support/until.js';
+import { loseWorkflow } from '../support/background.ts';
+import { resetToStart } from '../support/reset.ts';
+import { actionsOn, reject, rejectFlight, startTripRig } from '../support/trip-rig.ts';
+import type { TripRig } from '../support/trip-rig.ts';
+import { until } from '../support/until.ts';
 
 describe('a stuck call of a library saga, after a restore of Postgres,', () => {
   let rig: TripRig;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.js';
-import type { SagaProgress } from '../../src/saga/common/index.js';
-import { resetTo, resetToStart } from '../support/reset.js';
-import { actionsOn, fail, reject, rejectFlight, startTripRig } from '../support/trip-rig.js';
-import type { TripRig } from '../support/trip-rig.js';
-import { until } from '../support/until.js';
+import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.ts';
+import type { SagaProgress } from '../../src/saga/common/index.ts';
+import { resetTo, resetToStart } from '../support/reset.ts';
+import { actionsOn, fail, reject, rejectFlight, startTripRig } from '../support/trip-rig.ts';
+import type { TripRig } from '../support/trip-rig.ts';
+import { until } from '../support/until.ts';
 
 describe('a stuck call of a library saga', () => {
   let rig: TripRig;

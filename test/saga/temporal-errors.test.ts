@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { NativeConnection } from '@temporalio/worker';
-import { callEngine } from '../../src/saga/client/temporal/calls.js';
-import { isTransient, isUnknownToTemporal } from '../../src/saga/client/temporal/errors.js';
-import { sharedTemporal } from '../support/temporal.js';
+import { callEngine } from '../../src/saga/client/temporal/calls.ts';
+import { isTransient, isUnknownToTemporal } from '../../src/saga/client/temporal/errors.ts';
+import { sharedTemporal } from '../support/temporal.ts';
 
 for (const kind of [Connection, NativeConnection]) {
   describe(`an error of the server, on a ${kind.name},`, () => {

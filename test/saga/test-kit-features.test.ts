@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { pending } from '../../src/saga/model/index.js';
-import { applyOnce, compensateOnce, remoteStep } from '../../src/saga/participant/index.js';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { createTestKit, failurePoints } from '../../src/saga/testing/index.js';
-import type { TestKit } from '../../src/saga/testing/index.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
-import { independentTourSaga, payoutSaga, tourSaga } from '../support/tour-workflows.js';
-import type { Tour, TourActivities } from '../support/tour-workflows.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { createVendor } from '../support/vendor.js';
+import { pending } from '../../src/saga/model/index.ts';
+import { applyOnce, compensateOnce, remoteStep } from '../../src/saga/participant/index.ts';
+import { migrate } from '../../src/saga/postgres/index.ts';
+import { createTestKit, failurePoints } from '../../src/saga/testing/index.ts';
+import type { TestKit } from '../../src/saga/testing/index.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { createTimeSkippingEnvironment } from '../support/time-skipping-server.ts';
+import { independentTourSaga, payoutSaga, tourSaga } from '../support/tour-workflows.ts';
+import type { Tour, TourActivities } from '../support/tour-workflows.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { createVendor } from '../support/vendor.ts';
 
 type Mistake =
   | 'calls in applyOnce'

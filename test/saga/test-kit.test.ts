@@ -3,14 +3,14 @@ import { mock } from 'node:test';
 import { ApplicationFailure } from '@temporalio/common';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import { createTestKit, failurePoints, SagaCheckError } from '../../src/saga/testing/index.js';
-import type { TestKit, TestKitOptions } from '../../src/saga/testing/index.js';
-import { expectBug } from '../support/bugs.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { tripSaga } from '../support/trip-workflows.js';
-import type { Trip, TripActivities } from '../support/trip-workflows.js';
+import { createTestKit, failurePoints, SagaCheckError } from '../../src/saga/testing/index.ts';
+import type { TestKit, TestKitOptions } from '../../src/saga/testing/index.ts';
+import { expectBug } from '../support/bugs.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { createTimeSkippingEnvironment } from '../support/time-skipping-server.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { tripSaga } from '../support/trip-workflows.ts';
+import type { Trip, TripActivities } from '../support/trip-workflows.ts';
 
 type Mistake =
   'ignores its key' | 'no tombstone' | 'applies twice' | 'returns too little' | 'rejects';

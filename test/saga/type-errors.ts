@@ -1,17 +1,17 @@
 /** Never run. `npm run typecheck` fails if a marked line compiles, or if another one does not. */
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { bindSaga } from '../../src/saga/client/index.js';
-import type { BoundSaga } from '../../src/saga/client/index.js';
+import { bindSaga } from '../../src/saga/client/index.ts';
+import type { BoundSaga } from '../../src/saga/client/index.ts';
 import {
   defineForwardSaga,
   defineSaga,
   openSaga,
   sagaWorkflow,
-} from '../../src/saga/workflow/index.js';
-import type { SagaStart } from '../../src/saga/workflow/index.js';
-import { booking, tourSaga } from '../support/tour-workflows.js';
-import type { Tour, TourActivities } from '../support/tour-workflows.js';
+} from '../../src/saga/workflow/index.ts';
+import type { SagaStart } from '../../src/saga/workflow/index.ts';
+import { booking, tourSaga } from '../support/tour-workflows.ts';
+import type { Tour, TourActivities } from '../support/tour-workflows.ts';
 
 const define = defineSaga<Tour, TourActivities>();
 const NAMES = { workflow: 'a', repair: 'b' };

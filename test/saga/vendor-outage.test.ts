@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { activityInfo } from '@temporalio/activity';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { remoteStep } from '../../src/saga/participant/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { soldOut, startTourRig } from '../support/tour-rig.js';
-import type { TourRig } from '../support/tour-rig.js';
-import type { TourActivities } from '../support/tour-workflows.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { until } from '../support/until.js';
+import { remoteStep } from '../../src/saga/participant/index.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { soldOut, startTourRig } from '../support/tour-rig.ts';
+import type { TourRig } from '../support/tour-rig.ts';
+import type { TourActivities } from '../support/tour-workflows.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { until } from '../support/until.ts';
 
 describe('a vendor’s outage', () => {
   let rig: TourRig;

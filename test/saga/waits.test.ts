@@ -3,16 +3,16 @@ import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import Fastify from 'fastify';
-import { bindSaga, pending } from '../../src/saga/client/index.js';
-import { idempotentStart } from '../../src/saga/fastify/index.js';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { eventsOf } from '../support/order-runs.js';
-import { createDatabase } from '../support/postgres.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { tripBundle } from '../support/trip-bundle.js';
-import { visaSaga } from '../support/trip-workflows.js';
-import { until } from '../support/until.js';
+import { bindSaga, pending } from '../../src/saga/client/index.ts';
+import { idempotentStart } from '../../src/saga/fastify/index.ts';
+import { migrate } from '../../src/saga/postgres/index.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import { eventsOf } from '../support/order-runs.ts';
+import { createDatabase } from '../support/postgres.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { tripBundle } from '../support/trip-bundle.ts';
+import { visaSaga } from '../support/trip-workflows.ts';
+import { until } from '../support/until.ts';
 
 describe('a user’s saga that waits for an outside event', () => {
   it('returns 202 at once, holds no activity, survives a terminate, and goes on when it is woken', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import { sendWake } from '../../src/saga/client/temporal/wakes.js';
+import { sendWake } from '../../src/saga/client/temporal/wakes.ts';
 
 describe('three wakes of a new workflow', () => {
   for (const [historyLength, expected] of [

@@ -3,8 +3,8 @@ import type { Client } from '@temporalio/client';
 import {
   NO_WORKFLOW_ERROR,
   workflowNoteOf,
-} from '../../src/saga/client/recovery/stuck-workflow.js';
-import type { RunningRun } from '../../src/saga/client/temporal/runs.js';
+} from '../../src/saga/client/recovery/stuck-workflow.ts';
+import type { RunningRun } from '../../src/saga/client/temporal/runs.ts';
 
 /** The events are from 1970, as by a server whose clock is far behind. */
 const event = (name: string, attributes = {}) => ({

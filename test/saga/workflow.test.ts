@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure } from '@temporalio/common';
-import type { BoundSaga } from '../../src/saga/client/index.js';
-import { defineSaga } from '../../src/saga/common/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { expectBug } from '../support/bugs.js';
-import { taskFailureOf } from '../support/order-runs.js';
-import { anInput } from '../support/orders.js';
-import { withOwnWorkflows } from '../support/own-workflows.js';
-import { twoSteps } from '../support/saga-mistakes.js';
-import type { Activities } from '../support/saga-mistakes.js';
+import type { BoundSaga } from '../../src/saga/client/index.ts';
+import { defineSaga } from '../../src/saga/common/index.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import { expectBug } from '../support/bugs.ts';
+import { taskFailureOf } from '../support/order-runs.ts';
+import { anInput } from '../support/orders.ts';
+import { withOwnWorkflows } from '../support/own-workflows.ts';
+import { twoSteps } from '../support/saga-mistakes.ts';
+import type { Activities } from '../support/saga-mistakes.ts';
 
 describe('a user’s saga', () => {
   const results = new Map<string, string>();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { createExampleProvider } from '../../examples/payment-adapter/provider.js';
-import { buildAdapterApp } from '../../src/services/payment/adapter/app.js';
-import { SILENT } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { newOrder } from './stripe/service.js';
+import { createExampleProvider } from '../../examples/payment-adapter/provider.ts';
+import { buildAdapterApp } from '../../src/services/payment/adapter/app.ts';
+import { SILENT } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { newOrder } from './stripe/service.ts';
 
 describe('the adapter, with a provider that would refund a disputed payment,', () => {
   const provider = createExampleProvider();

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { connect } from 'node:net';
-import { createCallLog } from '../../src/services/call-log.js';
-import { buildInventoryApp } from '../../src/services/inventory/app.js';
-import { buildPaymentApp } from '../../src/services/payment/app.js';
-import { until } from '../support/until.js';
-import { slugOf, startService } from './service-harness.js';
-import type { ServiceUnderTest } from './service-harness.js';
+import { createCallLog } from '../../src/services/call-log.ts';
+import { buildInventoryApp } from '../../src/services/inventory/app.ts';
+import { buildPaymentApp } from '../../src/services/payment/app.ts';
+import { until } from '../support/until.ts';
+import { slugOf, startService } from './service-harness.ts';
+import type { ServiceUnderTest } from './service-harness.ts';
 
 describe('fault endpoints', () => {
   let payment: ServiceUnderTest;

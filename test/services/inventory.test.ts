@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { buildInventoryApp } from '../../src/services/inventory/app.js';
-import { seedStock } from '../../src/services/inventory/stock.js';
-import { slugOf, startService } from './service-harness.js';
-import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
+import { buildInventoryApp } from '../../src/services/inventory/app.ts';
+import { seedStock } from '../../src/services/inventory/stock.ts';
+import { slugOf, startService } from './service-harness.ts';
+import type { ServiceResponse, ServiceUnderTest } from './service-harness.ts';
 
 describe('inventory service', () => {
   let inventory: ServiceUnderTest;

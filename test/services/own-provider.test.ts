@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { createExampleProvider } from '../../examples/payment-adapter/provider.js';
-import { buildAdapterApp } from '../../src/services/payment/adapter/app.js';
-import type { Provider } from '../../src/services/payment/adapter/provider.js';
-import { SILENT } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { newOrder, TOTALS_PATH } from './stripe/service.js';
+import { createExampleProvider } from '../../examples/payment-adapter/provider.ts';
+import { buildAdapterApp } from '../../src/services/payment/adapter/app.ts';
+import type { Provider } from '../../src/services/payment/adapter/provider.ts';
+import { SILENT } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { newOrder, TOTALS_PATH } from './stripe/service.ts';
 
 const CHARGE = { amount: 3_000, currency: 'USD', paymentMethod: 'pm_ok' };
 

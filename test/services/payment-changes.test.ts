@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { buildPaymentApp } from '../../src/services/payment/app.js';
+import { buildPaymentApp } from '../../src/services/payment/app.ts';
 import type {
   ChangePage,
   ChargeDetails,
   ChargeMoney,
-} from '../../src/services/payment/payments.js';
-import type { TotalsPage } from '../../src/services/payment/payments.js';
-import { until } from '../support/until.js';
-import { slugOf, startService } from './service-harness.js';
-import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
+} from '../../src/services/payment/payments.ts';
+import type { TotalsPage } from '../../src/services/payment/payments.ts';
+import { until } from '../support/until.ts';
+import { slugOf, startService } from './service-harness.ts';
+import type { ServiceResponse, ServiceUnderTest } from './service-harness.ts';
 
 describe('the demo payment service’s changes', () => {
   let payment: ServiceUnderTest;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { buildPaymentApp } from '../../src/services/payment/app.js';
-import { slugOf, startService } from './service-harness.js';
-import type { ServiceResponse, ServiceUnderTest } from './service-harness.js';
+import { buildPaymentApp } from '../../src/services/payment/app.ts';
+import { slugOf, startService } from './service-harness.ts';
+import type { ServiceResponse, ServiceUnderTest } from './service-harness.ts';
 
 describe('payment service', () => {
   let payment: ServiceUnderTest;

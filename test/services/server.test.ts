@@ -5,13 +5,13 @@ import { Agent, createServer as createHttpServer, request } from 'node:http';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.js';
-import { built } from '../support/build.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { startProcess } from '../support/process.js';
-import { until } from '../support/until.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.ts';
+import { built } from '../support/build.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { startProcess } from '../support/process.ts';
+import { until } from '../support/until.ts';
 
 /** Starts a built service as a child process. */
 function start(name: 'payment' | 'inventory', env: Record<string, string>) {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { pino } from 'pino';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { buildInventoryApp } from '../../src/services/inventory/app.js';
-import { buildPaymentApp } from '../../src/services/payment/app.js';
-import { createDatabase, openPool } from '../support/postgres.js';
-import { until } from '../support/until.js';
-import { slugOf, startService } from './service-harness.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { buildInventoryApp } from '../../src/services/inventory/app.ts';
+import { buildPaymentApp } from '../../src/services/payment/app.ts';
+import { createDatabase, openPool } from '../support/postgres.ts';
+import { until } from '../support/until.ts';
+import { slugOf, startService } from './service-harness.ts';
 
 for (const [name, build] of [
   ['payment', buildPaymentApp],

@@ -1,9 +1,9 @@
 import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
-import type { HttpApp } from '../../src/platform/http/app.js';
-import type { ServiceDeps } from '../../src/services/service-app.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import type { HttpApp } from '../../src/platform/http/app.ts';
+import type { ServiceDeps } from '../../src/services/service-app.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 /** `body` is the parsed JSON, or an empty object if there was none. */
 export interface ServiceResponse {

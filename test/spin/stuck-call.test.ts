@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../support/cleanup.js';
-import { ROOT } from '../support/build.js';
-import { fileOfPackage } from '../support/debian-package.js';
-import { execute } from '../support/process.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { ROOT } from '../support/build.ts';
+import { fileOfPackage } from '../support/debian-package.ts';
+import { execute } from '../support/process.ts';
 
 const MODEL = readFileSync(join(import.meta.dirname, 'stuck-call.pml'), 'utf8');
 const GUARDS = [...MODEL.matchAll(/^ +([A-Z_]+),? +\/\* (\S+):/gm)].map(

@@ -1,12 +1,12 @@
 /** Lets the tests of payment and inventory pass with further steps in the workflow. */
-import { createActivities } from '../../src/activities/index.js';
-import type { Activities } from '../../src/activities/index.js';
-import { declaredNameOf } from '../../src/domain/added-steps.js';
-import type { StepDocument } from '../../src/orders/documents.js';
-import { expiredReason, stepOf, unavailableReason } from '../../src/saga/model/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { startStandIn } from './stand-in.js';
-import type { Respond } from './stand-in.js';
+import { createActivities } from '../../src/activities/index.ts';
+import type { Activities } from '../../src/activities/index.ts';
+import { declaredNameOf } from '../../src/domain/added-steps.ts';
+import type { StepDocument } from '../../src/orders/documents.ts';
+import { expiredReason, stepOf, unavailableReason } from '../../src/saga/model/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { startStandIn } from './stand-in.ts';
+import type { Respond } from './stand-in.ts';
 
 /**
  * List the service of each step that you add, by the name that `service(…)` gets. Its function returns a body that all its

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { WireResponse } from './wire.js';
+import type { WireResponse } from './wire.ts';
 
 /** Does what the customer does on the demo service's approval page. @returns the page's status. */
 export async function settlePayment(

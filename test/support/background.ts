@@ -1,9 +1,9 @@
 /** Waits for the work that goes on after a response. A test that skips the wait races that work. */
 import { ScheduleNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleDescription } from '@temporalio/client';
-import { deleteWorkflow } from './delete-workflow.js';
-import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.js';
-import { until } from './until.js';
+import { deleteWorkflow } from './delete-workflow.ts';
+import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.ts';
+import { until } from './until.ts';
 
 /** Waits until no run of the workflow is open. A saga's final response leaves before its workflow closes. */
 export const untilClosed = (client: Client, workflowId: string): Promise<void> =>

@@ -1,6 +1,6 @@
 /** Ends the run at a bug in a workflow or an activity. Temporal would repeat it until each test's timeout. */
-import type { Bug } from '../../src/platform/temporal/logged-bugs.js';
-import { failAndExit } from './runner.js';
+import type { Bug } from '../../src/platform/temporal/logged-bugs.ts';
+import { failAndExit } from './runner.ts';
 
 const expected: RegExp[] = [];
 

@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { execute } from './process.js';
+import { execute } from './process.ts';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

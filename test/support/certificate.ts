@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { temporaryFolder } from './cleanup.js';
-import { execute } from './process.js';
+import { temporaryFolder } from './cleanup.ts';
+import { execute } from './process.ts';
 
 /** Makes a self-signed certificate for a host name or an IP address. */
 export async function selfSigned(name: string) {

@@ -1,5 +1,5 @@
-import { namedTests } from './named-tests.js';
-import { readReport } from './ran-tests.js';
+import { namedTests } from './named-tests.ts';
+import { readReport } from './ran-tests.ts';
 
 /** `npm test -- named FILE`: fails unless the report shows that every test in test/guarantees.md passed. */
 export function checkNamedTests(report = process.env['TESTS_RAN_FILE']): void {

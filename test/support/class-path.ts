@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { execute } from './process.js';
+import { execute } from './process.ts';
 
 /** Three attempts of half a minute fit into the test's timeout of three minutes. */
 const MAX_DOWNLOADS = 3;

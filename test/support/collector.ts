@@ -1,5 +1,5 @@
 import { text } from 'node:stream/consumers';
-import { startServer } from './local-server.js';
+import { startServer } from './local-server.ts';
 
 /** An OTLP span, with its attributes as a record and the name of its service. */
 export interface CollectedSpan {

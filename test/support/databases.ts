@@ -1,6 +1,6 @@
 import pg from 'pg';
-import { stackOf } from './launched-stack.js';
-import type { RunningStack } from './stack.js';
+import { stackOf } from './launched-stack.ts';
+import type { RunningStack } from './stack.ts';
 
 export const DATABASES = {
   orders: 'DATABASE_URL',

@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder } from '../../src/launcher/temporal/cli.js';
-import { execute } from './process.js';
+import { cacheFolder } from '../../src/launcher/temporal/cli.ts';
+import { execute } from './process.ts';
 
 /**
  * Finds a file of a Debian package. A package that is not installed is unpacked into the cache, without root.

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import type { SourceMapPayload } from 'node:module';
-import { until } from './until.js';
+import { until } from './until.ts';
 
 interface Message {
   readonly id?: number;

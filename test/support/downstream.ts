@@ -1,5 +1,5 @@
-import { ask, send } from './send.js';
-import { tryUntil } from './until.js';
+import { ask, send } from './send.ts';
+import { tryUntil } from './until.ts';
 
 /** Both services require this token. With Stripe, the payment service must have one. */
 export const SERVICE_TOKEN = 'hammer-service';

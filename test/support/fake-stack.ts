@@ -1,7 +1,7 @@
 /** Process: the launcher as `npm start` runs it, with real Postgres and Temporal but fake app processes. */
 import { fileURLToPath } from 'node:url';
-import { launch } from '../../src/launcher/launcher.js';
-import { stopOnSignal } from '../../src/launcher/process/stop-on-signal.js';
+import { launch } from '../../src/launcher/launcher.ts';
+import { stopOnSignal } from '../../src/launcher/process/stop-on-signal.ts';
 
 const PORT_VARIABLES = {
   app: 'PORT',

@@ -1,4 +1,4 @@
-import type { RunningStack } from './stack.js';
+import type { RunningStack } from './stack.ts';
 
 type Services = Pick<RunningStack, 'payment' | 'inventory'>;
 

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { migrate } from '../../src/saga/postgres/index.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import type { SagaPluginOptions } from '../../src/saga/worker/index.js';
-import { createDatabase } from './postgres.js';
-import { sharedTemporal } from './temporal.js';
-import { tripBundle } from './trip-bundle.js';
+import { migrate } from '../../src/saga/postgres/index.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import type { SagaPluginOptions } from '../../src/saga/worker/index.ts';
+import { createDatabase } from './postgres.ts';
+import { sharedTemporal } from './temporal.ts';
+import { tripBundle } from './trip-bundle.ts';
 
 /** A database with the library's tables, and a task queue of its own. */
 export async function openLibraryServers() {

@@ -1,5 +1,5 @@
-import type { RunningStack } from './stack.js';
-import { until } from './until.js';
+import type { RunningStack } from './stack.ts';
+import { until } from './until.ts';
 
 /** The money and the reservations that an order still holds, according to the ledgers. */
 export async function held(

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { WorkflowHandle } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
-import type { Order } from '../../src/domain/order.js';
-import type { SagaOutcome, SagaProgress, SagaStart } from '../../src/saga/common/index.js';
-import { anInput, memoOf } from './orders.js';
-import { sharedTemporal } from './temporal.js';
-import { until } from './until.js';
-import { startWorkflowWorker } from './workflow-worker.js';
-import { createWorld } from './world.js';
-import type { Scenario } from './world.js';
+import type { Order } from '../../src/domain/order.ts';
+import type { SagaOutcome, SagaProgress, SagaStart } from '../../src/saga/common/index.ts';
+import { anInput, memoOf } from './orders.ts';
+import { sharedTemporal } from './temporal.ts';
+import { until } from './until.ts';
+import { startWorkflowWorker } from './workflow-worker.ts';
+import { createWorld } from './world.ts';
+import type { Scenario } from './world.ts';
 
 export type OrderHandle = WorkflowHandle<() => Promise<SagaOutcome>>;
 export type OrderRuns = Awaited<ReturnType<typeof startOrderRuns>>;

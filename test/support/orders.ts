@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import type pg from 'pg';
-import type { Order } from '../../src/domain/order.js';
-import { bindOrders } from '../../src/orders/bind-orders.js';
-import type { Orders } from '../../src/orders/bind-orders.js';
-import { bindRefunds } from '../../src/orders/bind-refunds.js';
-import { parseConfig } from '../../src/platform/config.js';
-import { createLogger } from '../../src/platform/logger.js';
-import { PAYMENT_CAPABILITIES } from '../../src/platform/payment-config.js';
-import { workflowOptions } from '../../src/saga/client/temporal/workflow-options.js';
-import { planFor } from '../../src/saga/common/index.js';
-import type { Limits, SagaStart } from '../../src/saga/common/index.js';
-import { sagaStore } from '../../src/saga/postgres/index.js';
-import type { SagaStore, StoreListener } from '../../src/saga/postgres/index.js';
-import { ORDERS_TABLE } from '../../src/orders/store/order-rows.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
+import type { Order } from '../../src/domain/order.ts';
+import { bindOrders } from '../../src/orders/bind-orders.ts';
+import type { Orders } from '../../src/orders/bind-orders.ts';
+import { bindRefunds } from '../../src/orders/bind-refunds.ts';
+import { parseConfig } from '../../src/platform/config.ts';
+import { createLogger } from '../../src/platform/logger.ts';
+import { PAYMENT_CAPABILITIES } from '../../src/platform/payment-config.ts';
+import { workflowOptions } from '../../src/saga/client/temporal/workflow-options.ts';
+import { planFor } from '../../src/saga/common/index.ts';
+import type { Limits, SagaStart } from '../../src/saga/common/index.ts';
+import { sagaStore } from '../../src/saga/postgres/index.ts';
+import type { SagaStore, StoreListener } from '../../src/saga/postgres/index.ts';
+import { ORDERS_TABLE } from '../../src/orders/store/order-rows.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
 
 export const LIMITS: Limits = {
   stepTimeoutMs: 10_000,

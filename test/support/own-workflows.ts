@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
-import { sharedTemporal } from './temporal.js';
+import { sharedTemporal } from './temporal.ts';
 
 /**
  * Runs a worker with a test's own workflows until `act` ends.

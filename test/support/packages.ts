@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { chmod, cp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { temporaryFolder } from './cleanup.js';
-import { ROOT } from './build.js';
-import { execute } from './process.js';
+import { temporaryFolder } from './cleanup.ts';
+import { ROOT } from './build.ts';
+import { execute } from './process.ts';
 
 /** PATH without the checkout's programs, so that a package cannot use our compiler. */
 export const USER_PATH = (process.env['PATH'] ?? '')

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from './cleanup.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { acceptsConnections } from '../../src/launcher/ports.js';
-import { fileOfPackage, fileOfRenamedPackage } from './debian-package.js';
-import { startProcess } from './process.js';
+import { temporaryFolder } from './cleanup.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { acceptsConnections } from '../../src/launcher/ports.ts';
+import { fileOfPackage, fileOfRenamedPackage } from './debian-package.ts';
+import { startProcess } from './process.ts';
 
 const LIBRARIES = {
   'libcares.so.2': ['libc-ares2', 'libcares2'],

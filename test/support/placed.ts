@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { RunningStack, WireResponse } from './stack.js';
-import { retried } from './wire.js';
+import type { RunningStack, WireResponse } from './stack.ts';
+import { retried } from './wire.ts';
 
 /** What a client needs to repeat an order's request. */
 export interface Placed {

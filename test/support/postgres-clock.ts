@@ -1,5 +1,5 @@
 import pg from 'pg';
-import type { TestDatabase } from './postgres.js';
+import type { TestDatabase } from './postgres.ts';
 
 export type ClockedPool = Awaited<ReturnType<typeof withOwnClock>>;
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { selfSigned } from './certificate.js';
+import { selfSigned } from './certificate.ts';
 
 /** Adds TLS to a test database, with a self-signed certificate for localhost. */
 export async function startTlsProxy(databaseUrl: string) {

@@ -3,14 +3,14 @@ import { rmSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import { atExit, temporaryFolder } from './cleanup.js';
-import { outsideFolder } from '../../src/launcher/postgres/place.js';
-import { startPostgres } from '../../src/launcher/postgres/server.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { migrate } from '../../src/platform/postgres/migrate.js';
-import type { DatabaseName } from '../../src/platform/postgres/migrate.js';
-import { createPool } from '../../src/platform/postgres/pool.js';
-import type { PoolOptions } from '../../src/platform/postgres/pool.js';
+import { atExit, temporaryFolder } from './cleanup.ts';
+import { outsideFolder } from '../../src/launcher/postgres/place.ts';
+import { startPostgres } from '../../src/launcher/postgres/server.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { migrate } from '../../src/platform/postgres/migrate.ts';
+import type { DatabaseName } from '../../src/platform/postgres/migrate.ts';
+import { createPool } from '../../src/platform/postgres/pool.ts';
+import type { PoolOptions } from '../../src/platform/postgres/pool.ts';
 
 interface Server {
   readonly url: (database: string) => string;

@@ -1,8 +1,8 @@
 /** How tests run other programs. */
 import { spawn } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams, SpawnOptionsWithoutStdio } from 'node:child_process';
-import { until } from './until.js';
-import type { Condition } from './until.js';
+import { until } from './until.ts';
+import type { Condition } from './until.ts';
 
 export interface TestProcess {
   readonly child: ChildProcessWithoutNullStreams;

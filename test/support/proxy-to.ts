@@ -1,6 +1,6 @@
-import { openProxy } from './tcp-proxy.js';
-import type { TcpProxy } from './tcp-proxy.js';
-import { freePort } from '../../src/platform/http/free-port.js';
+import { openProxy } from './tcp-proxy.ts';
+import type { TcpProxy } from './tcp-proxy.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
 
 /** Starts a proxy to a local URL or port. Its own port stays reserved while it is closed, so it can be healed. */
 export async function proxyTo(target: string | number, host = '127.0.0.1'): Promise<TcpProxy> {

@@ -4,9 +4,9 @@
  */
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { digestOf } from '../../src/saga/internal/index.js';
-import { repairWorkflowId } from '../../src/saga/common/index.js';
-import { loseWorkflow, untilClosed } from './background.js';
+import { digestOf } from '../../src/saga/internal/index.ts';
+import { repairWorkflowId } from '../../src/saga/common/index.ts';
+import { loseWorkflow, untilClosed } from './background.ts';
 
 export interface Stores {
   readonly ordersPool: pg.Pool;

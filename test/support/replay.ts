@@ -2,14 +2,14 @@ import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { WorkflowBundleOption } from '@temporalio/worker';
 import { globalHandlers } from '@temporalio/worker/lib/workflow/vm-shared';
-import { OUTDATED_RUN } from '../../src/saga/internal/index.js';
-import { replayFailures } from './replay-server.js';
-import type { ReplayFailure } from './replay-server.js';
-import { expectBug } from './bugs.js';
+import { OUTDATED_RUN } from '../../src/saga/internal/index.ts';
+import { replayFailures } from './replay-server.ts';
+import type { ReplayFailure } from './replay-server.ts';
+import { expectBug } from './bugs.ts';
 // Silences the SDK's warning about each history that ends in the middle of a call.
-import './temporal.js';
-import { workflowBundle } from './workflow-bundle.js';
-import type { BundleName } from './workflow-bundle.js';
+import './temporal.ts';
+import { workflowBundle } from './workflow-bundle.ts';
+import type { BundleName } from './workflow-bundle.ts';
 
 /**
  * Replays histories in one worker, because each worker takes half a second to load the bundle.

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { ReportedRefund } from '../../src/domain/payment-contract.js';
+import type { ReportedRefund } from '../../src/domain/payment-contract.ts';
 
 /** A refund in a payment's view. By default, it was just made in the dashboard. */
 export const reported = (amount: number, fields: Partial<ReportedRefund> = {}): ReportedRefund => ({

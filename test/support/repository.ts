@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from './build.js';
+import { ROOT } from './build.ts';
 
 /** What installs, builds, editors and file managers leave in a folder. */
 const NOT_OURS = /^(\..*|node_modules|dist|package-lock\.json|.*\.(log|tgz))$/;

@@ -1,5 +1,5 @@
-import { defineSaga, openSaga } from '../../src/saga/workflow/index.js';
-import type { Saga, SagaStart } from '../../src/saga/workflow/index.js';
+import { defineSaga, openSaga } from '../../src/saga/workflow/index.ts';
+import type { Saga, SagaStart } from '../../src/saga/workflow/index.ts';
 
 export interface Activities {
   double(input: { key: string; value: number }): Promise<number>;

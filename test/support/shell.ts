@@ -1,4 +1,4 @@
-import { execute } from './process.js';
+import { execute } from './process.ts';
 
 /** The variables that replace the manual's ports 3000, 3001 and so on. */
 const PORTS = ['PORT', 'PAYMENT_PORT', 'INVENTORY_PORT', 'POINTS_PORT', 'FRAUD_PORT'] as const;

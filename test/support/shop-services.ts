@@ -1,6 +1,6 @@
 /** A fraud check and two compensated steps, as a shop would list them in `ORDER_CHECKS` and `ORDER_STEPS`. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { serveOnLoopback } from './local-server.js';
+import { serveOnLoopback } from './local-server.ts';
 
 export interface ShopCall {
   /** `fraud`, `points` or `label`. */

@@ -1,6 +1,6 @@
-import type { ProcessName } from '../../src/launcher/stack-file.js';
-import type { RunningStack } from './stack.js';
-import { until } from './until.js';
+import type { ProcessName } from '../../src/launcher/stack-file.ts';
+import type { RunningStack } from './stack.ts';
+import { until } from './until.ts';
 
 /**
  * Waits for a log entry that contains all the texts. An entry can come after the response or the status that it

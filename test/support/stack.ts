@@ -4,21 +4,21 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import type pg from 'pg';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { isUnknownToTemporal } from '../../src/saga/client/temporal/errors.js';
-import type { ProcessName } from '../../src/launcher/stack-file.js';
-import { createNamespace } from '../e2e/cluster/namespace.js';
-import { loseWorkflow } from './background.js';
-import { built, ROOT } from './build.js';
-import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.js';
-import { openPool } from './postgres.js';
-import { startProcess } from './process.js';
-import type { TestProcess } from './process.js';
-import { until } from './until.js';
-import { apiClient, forgetDocument, isUp, probe } from './wire.js';
-import type { ApiClient, ServiceProbe } from './wire.js';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { isUnknownToTemporal } from '../../src/saga/client/temporal/errors.ts';
+import type { ProcessName } from '../../src/launcher/stack-file.ts';
+import { createNamespace } from '../e2e/cluster/namespace.ts';
+import { loseWorkflow } from './background.ts';
+import { built, ROOT } from './build.ts';
+import { folderOf, pidsOf, stackEnvironment, stackOf } from './launched-stack.ts';
+import { openPool } from './postgres.ts';
+import { startProcess } from './process.ts';
+import type { TestProcess } from './process.ts';
+import { until } from './until.ts';
+import { apiClient, forgetDocument, isUp, probe } from './wire.ts';
+import type { ApiClient, ServiceProbe } from './wire.ts';
 
-export type { ServiceProbe, WireResponse } from './wire.js';
+export type { ServiceProbe, WireResponse } from './wire.ts';
 
 export interface RunningStack extends ApiClient {
   readonly env: Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
 import { json } from 'node:stream/consumers';
-import { startServer } from './local-server.js';
+import { startServer } from './local-server.ts';
 
 /** Makes a response's body. A `status` of 4xx or 5xx in it is also the HTTP status, which is otherwise 201. */
 export type Respond = (idempotencyKey: string) => object;

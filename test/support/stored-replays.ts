@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { WorkflowBundleOption } from '@temporalio/worker';
-import { loadHistory } from './history-files.js';
-import { replayAll } from './replay.js';
+import { loadHistory } from './history-files.ts';
+import { replayAll } from './replay.ts';
 
 /** Declares one test for each history file. */
 export function itReplays(

@@ -1,10 +1,10 @@
 /** One order of $30.00 at a time, with the calls that tests of stuck money make as its shop, its operator and the provider. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { OrderDocument, RefundDocument } from '../../src/orders/documents.js';
-import { command } from '../cli/command.js';
-import type { RunningStack } from './stack.js';
-import { until } from './until.js';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
+import { command } from '../cli/command.ts';
+import type { RunningStack } from './stack.ts';
+import { until } from './until.ts';
 
 export const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 export const REJECTS = { fault: 'error-before', status: 422 };

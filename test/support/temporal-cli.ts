@@ -1,6 +1,6 @@
-import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.js';
-import type { TemporalCli } from '../../src/launcher/temporal/cli.js';
-import { reasonOf } from '../../src/util/reason-of.js';
+import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.ts';
+import type { TemporalCli } from '../../src/launcher/temporal/cli.ts';
+import { reasonOf } from '../../src/util/reason-of.ts';
 
 let cli: Promise<TemporalCli> | undefined;
 

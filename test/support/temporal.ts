@@ -1,13 +1,13 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
-import { temporaryFolder } from './cleanup.js';
-import { startTemporal } from '../../src/launcher/temporal/server.js';
-import type { TemporalServer } from '../../src/launcher/temporal/server.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { bugIn } from '../../src/platform/temporal/logged-bugs.js';
-import { reportBug } from './bugs.js';
-import { temporalCli } from './temporal-cli.js';
+import { temporaryFolder } from './cleanup.ts';
+import { startTemporal } from '../../src/launcher/temporal/server.ts';
+import type { TemporalServer } from '../../src/launcher/temporal/server.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { bugIn } from '../../src/platform/temporal/logged-bugs.ts';
+import { reportBug } from './bugs.ts';
+import { temporalCli } from './temporal-cli.ts';
 
 /** Makes the dev server skip time, for the workflows that are started with it: see `time-skipping.ts`. */
 const TIME_SKIPPING = [

@@ -1,7 +1,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from './cleanup.js';
-import { createTimeSkippingEnvironment } from './time-skipping-server.js';
+import { temporaryFolder } from './cleanup.ts';
+import { createTimeSkippingEnvironment } from './time-skipping-server.ts';
 
 /** It also exits if the process that started it has crashed. */
 const forwarderTo = (port: string): string => `#!/usr/bin/env node

@@ -2,11 +2,11 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { temporaryFolder } from './cleanup.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { acceptsConnections } from '../../src/launcher/ports.js';
-import { classPathOf } from './class-path.js';
-import { execute, startProcess } from './process.js';
+import { temporaryFolder } from './cleanup.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { acceptsConnections } from '../../src/launcher/ports.ts';
+import { classPathOf } from './class-path.ts';
+import { execute, startProcess } from './process.ts';
 
 const MAIN_CLASS = 'io.temporal.testserver.TestServer';
 

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure } from '@temporalio/common';
 import type pg from 'pg';
-import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
-import type { SagaOptions } from '../../src/saga/client/index.js';
-import { pending } from '../../src/saga/model/index.js';
-import { openLibraryServers } from './library-servers.js';
-import { staySaga, tourSaga } from './tour-workflows.js';
-import type { References, Tour, TourActivities } from './tour-workflows.js';
-import { QUIET } from './trip-rig.js';
-import { until } from './until.js';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.ts';
+import type { SagaOptions } from '../../src/saga/client/index.ts';
+import { pending } from '../../src/saga/model/index.ts';
+import { openLibraryServers } from './library-servers.ts';
+import { staySaga, tourSaga } from './tour-workflows.ts';
+import type { References, Tour, TourActivities } from './tour-workflows.ts';
+import { QUIET } from './trip-rig.ts';
+import { until } from './until.ts';
 
 /** By the end of a key, such as `hotel` or `comp:car`: what its call does before it succeeds. */
 export type Script = Record<string, (signal?: AbortSignal) => unknown>;

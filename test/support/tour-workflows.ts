@@ -1,6 +1,6 @@
 /** A user's saga with parallel, per-item, optional and waiting steps, a result, and work after the commit. */
 import { sleep } from '@temporalio/workflow';
-import type { Pending, StepAttempt } from '../../src/saga/model/index.js';
+import type { Pending, StepAttempt } from '../../src/saga/model/index.ts';
 import {
   afterCommitWorkflow,
   defineForwardSaga,
@@ -8,7 +8,7 @@ import {
   forwardWorkflow,
   repairWorkflow,
   sagaWorkflow,
-} from '../../src/saga/workflow/index.js';
+} from '../../src/saga/workflow/index.ts';
 
 export interface Tour {
   readonly id: string;

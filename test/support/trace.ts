@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { CollectedSpan } from './collector.js';
+import type { CollectedSpan } from './collector.ts';
 
 export interface Trace {
   readonly traceId: string;

@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { bindSaga, reconcileOnce } from '../../src/saga/client/index.js';
-import { TemporalTimeout } from '../../src/saga/client/temporal/errors.js';
-import { digestOf } from '../../src/saga/internal/index.js';
-import type { SagaOptions } from '../../src/saga/client/index.js';
-import type { StepRecord } from '../../src/saga/common/index.js';
-import { openLibraryServers } from './library-servers.js';
-import { tripSaga } from './trip-workflows.js';
-import type { Trip, TripActivities } from './trip-workflows.js';
-import { until } from './until.js';
+import { bindSaga, reconcileOnce } from '../../src/saga/client/index.ts';
+import { TemporalTimeout } from '../../src/saga/client/temporal/errors.ts';
+import { digestOf } from '../../src/saga/internal/index.ts';
+import type { SagaOptions } from '../../src/saga/client/index.ts';
+import type { StepRecord } from '../../src/saga/common/index.ts';
+import { openLibraryServers } from './library-servers.ts';
+import { tripSaga } from './trip-workflows.ts';
+import type { Trip, TripActivities } from './trip-workflows.ts';
+import { until } from './until.ts';
 
 export const QUIET = {
   untouchedSeconds: 0,

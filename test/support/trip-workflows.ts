@@ -6,8 +6,8 @@ import {
   forwardWorkflow,
   openSaga,
   repairWorkflow,
-} from '../../src/saga/workflow/index.js';
-import type { SagaStart } from '../../src/saga/workflow/index.js';
+} from '../../src/saga/workflow/index.ts';
+import type { SagaStart } from '../../src/saga/workflow/index.ts';
 
 export interface Trip {
   readonly id: string;
@@ -97,4 +97,4 @@ export {
   repairPayout,
   repairStay,
   repairTour,
-} from './tour-workflows.js';
+} from './tour-workflows.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import { conformanceTo } from './conformance.js';
-import type { Conformance } from './conformance.js';
-import { until } from './until.js';
+import { conformanceTo } from './conformance.ts';
+import type { Conformance } from './conformance.ts';
+import { until } from './until.ts';
 
 /** An HTTP response with its body read. */
 export interface WireResponse {

@@ -1,6 +1,6 @@
-import { BUNDLES } from '../../scripts/workflow-bundle.js';
-import type { BundleName } from '../../scripts/workflow-bundle.js';
-import { built, watchedBuild } from './build.js';
+import { BUNDLES } from '../../scripts/workflow-bundle.ts';
+import type { BundleName } from '../../scripts/workflow-bundle.ts';
+import { built, watchedBuild } from './build.ts';
 
 export type { BundleName };
 

@@ -3,14 +3,14 @@ import type { DataConverter } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type pg from 'pg';
-import type { Activities } from '../../src/activities/index.js';
-import type { Orders } from '../../src/orders/bind-orders.js';
-import { sagaPlugin } from '../../src/saga/worker/index.js';
-import { refuseOutdatedCalls } from '../../src/worker/outdated-calls.js';
-import { boundOrders, boundRefunds } from './orders.js';
-import { sharedTemporal } from './temporal.js';
-import { timeSkippingConnection } from './time-skipping.js';
-import { workflowBundle } from './workflow-bundle.js';
+import type { Activities } from '../../src/activities/index.ts';
+import type { Orders } from '../../src/orders/bind-orders.ts';
+import { sagaPlugin } from '../../src/saga/worker/index.ts';
+import { refuseOutdatedCalls } from '../../src/worker/outdated-calls.ts';
+import { boundOrders, boundRefunds } from './orders.ts';
+import { sharedTemporal } from './temporal.ts';
+import { timeSkippingConnection } from './time-skipping.ts';
+import { workflowBundle } from './workflow-bundle.ts';
 
 /** A real orders database, and stand-ins for the calls to the services. */
 export interface WorkerDependencies {

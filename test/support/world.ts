@@ -1,14 +1,14 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import { FAILURES } from '../../src/domain/failures.js';
-import type { Order } from '../../src/domain/order.js';
-import { responseOf } from '../../src/orders/responses.js';
-import { CONFIRMED, pending, pendingSteps } from '../../src/saga/common/index.js';
-import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
-import { withAddedActivities } from './added-steps.js';
-import { orderStore } from './orders.js';
-import { createDatabase } from './postgres.js';
+import { FAILURES } from '../../src/domain/failures.ts';
+import type { Order } from '../../src/domain/order.ts';
+import { responseOf } from '../../src/orders/responses.ts';
+import { CONFIRMED, pending, pendingSteps } from '../../src/saga/common/index.ts';
+import type { SagaStart, StepRecord } from '../../src/saga/common/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { withAddedActivities } from './added-steps.ts';
+import { orderStore } from './orders.ts';
+import { createDatabase } from './postgres.ts';
 
 /** What a service does with a step: at the first call, at the second one, or without ever responding. */
 export const BEHAVIOURS = [

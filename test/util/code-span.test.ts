@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { codeSpan } from '../../src/util/code-span.js';
+import { codeSpan } from '../../src/util/code-span.ts';
 
 describe('codeSpan', () => {
   it('leaves text no way out of the span', () => {

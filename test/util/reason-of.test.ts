@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { runInNewContext } from 'node:vm';
-import { reasonOf } from '../../src/util/reason-of.js';
+import { reasonOf } from '../../src/util/reason-of.ts';
 
 describe('reasonOf', () => {
   it('reads an error of another realm, as under Jest', () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { command } from '../cli/command.js';
-import { ORDER, SOLD_OUT } from '../faults/orders.js';
-import { sharedStack } from '../support/stack.js';
-import type { RunningStack } from '../support/stack.js';
-import { until } from '../support/until.js';
-import { startReceiver, verify } from './support.js';
-import type { Receiver, Respond } from './support.js';
+import { command } from '../cli/command.ts';
+import { ORDER, SOLD_OUT } from '../faults/orders.ts';
+import { sharedStack } from '../support/stack.ts';
+import type { RunningStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { startReceiver, verify } from './support.ts';
+import type { Receiver, Respond } from './support.ts';
 
 describe('webhooks, on the servers of npm start,', () => {
   let stack: RunningStack;

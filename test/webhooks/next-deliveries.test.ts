@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { createDeliveries } from '../../src/webhooks/deliveries.js';
-import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.js';
-import type { EventType } from '../../src/webhooks/endpoints.js';
-import { createQueue, queryOf } from '../../src/webhooks/queue.js';
-import type { Query, TakenDelivery } from '../../src/webhooks/queue.js';
-import { createSlots } from '../../src/webhooks/slots.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
+import { createDeliveries } from '../../src/webhooks/deliveries.ts';
+import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.ts';
+import type { EventType } from '../../src/webhooks/endpoints.ts';
+import { createQueue, queryOf } from '../../src/webhooks/queue.ts';
+import type { Query, TakenDelivery } from '../../src/webhooks/queue.ts';
+import { createSlots } from '../../src/webhooks/slots.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
 
 const TENANT = 'acme';
 const HOUR = 3_600;

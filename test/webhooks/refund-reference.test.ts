@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.js';
-import { createLogger } from '../../src/platform/logger.js';
-import { createEndpoints } from '../../src/webhooks/endpoints.js';
-import { renderBody } from '../../src/webhooks/event-body.js';
-import { queryOf } from '../../src/webhooks/queue.js';
-import type { PendingDelivery } from '../../src/webhooks/queue.js';
-import { LIMITS } from '../support/orders.js';
-import { createDatabase } from '../support/postgres.js';
-import type { TestDatabase } from '../support/postgres.js';
-import { reported } from '../support/reported-refund.js';
-import { insertOrder, insertRefund } from './support.js';
-import type { Event } from './support.js';
+import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import { createLogger } from '../../src/platform/logger.ts';
+import { createEndpoints } from '../../src/webhooks/endpoints.ts';
+import { renderBody } from '../../src/webhooks/event-body.ts';
+import { queryOf } from '../../src/webhooks/queue.ts';
+import type { PendingDelivery } from '../../src/webhooks/queue.ts';
+import { LIMITS } from '../support/orders.ts';
+import { createDatabase } from '../support/postgres.ts';
+import type { TestDatabase } from '../support/postgres.ts';
+import { reported } from '../support/reported-refund.ts';
+import { insertOrder, insertRefund } from './support.ts';
+import type { Event } from './support.ts';
 
 const UI = { namespace: 'default', temporalUiUrl: undefined };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { Delivery } from '../../src/webhooks/deliveries.js';
-import { EVENT_TYPES } from '../../src/webhooks/endpoints.js';
-import { createQueue, queryOf } from '../../src/webhooks/queue.js';
-import { startApi } from '../api/stack.js';
-import type { ApiResponse, ApiStack } from '../api/stack.js';
-import { insertOrder, startReceiver } from './support.js';
-import type { Receiver } from './support.js';
+import type { Delivery } from '../../src/webhooks/deliveries.ts';
+import { EVENT_TYPES } from '../../src/webhooks/endpoints.ts';
+import { createQueue, queryOf } from '../../src/webhooks/queue.ts';
+import { startApi } from '../api/stack.ts';
+import type { ApiResponse, ApiStack } from '../api/stack.ts';
+import { insertOrder, startReceiver } from './support.ts';
+import type { Receiver } from './support.ts';
 
 describe('the webhook routes', () => {
   let api: ApiStack;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { get } from 'node:http';
-import { retryDelayMs } from '../../src/webhooks/backoff.js';
-import { targetOf } from '../../src/webhooks/credentials.js';
-import { fixedLookup, send } from '../../src/webhooks/send.js';
-import { newSecret } from '../../src/webhooks/signature.js';
-import { createSlots } from '../../src/webhooks/slots.js';
-import { startReceiver, verify, withStatus } from './support.js';
-import type { Receiver, Respond } from './support.js';
+import { retryDelayMs } from '../../src/webhooks/backoff.ts';
+import { targetOf } from '../../src/webhooks/credentials.ts';
+import { fixedLookup, send } from '../../src/webhooks/send.ts';
+import { newSecret } from '../../src/webhooks/signature.ts';
+import { createSlots } from '../../src/webhooks/slots.ts';
+import { startReceiver, verify, withStatus } from './support.ts';
+import type { Receiver, Respond } from './support.ts';
 
 const MESSAGE = {
   eventId: 'evt_1',

@@ -6,7 +6,7 @@ import https from 'node:https';
 import { syncBuiltinESMExports } from 'node:module';
 import type { LookupFunction } from 'node:net';
 import { mock } from 'node:test';
-import { fixedLookup } from '../../src/webhooks/send.js';
+import { fixedLookup } from '../../src/webhooks/send.ts';
 
 const HEADER_BYTES = 12;
 const TYPE_A = 1;

@@ -2,9 +2,9 @@ import type { ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type pg from 'pg';
 import { Webhook } from 'standardwebhooks';
-import { startServer } from '../support/local-server.js';
-import type { LocalServer } from '../support/local-server.js';
-import { anOrder } from '../support/orders.js';
+import { startServer } from '../support/local-server.ts';
+import type { LocalServer } from '../support/local-server.ts';
+import { anOrder } from '../support/orders.ts';
 
 export interface Received {
   readonly headers: Record<string, string>;

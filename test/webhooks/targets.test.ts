@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { publicAddressesOf, targetError } from '../../src/webhooks/targets.js';
+import { publicAddressesOf, targetError } from '../../src/webhooks/targets.ts';
 
 /** These tests open no connection, and replace DNS. */
 const errorOf = (url: string, addresses: readonly string[] = [], allowPrivate = false) =>

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { Client } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
-import type { StepExecution } from '../../src/saga/model/index.js';
-import { eagerClientOn } from '../../src/worker/eager-start.js';
-import { sharedTemporal } from '../support/temporal.js';
+import type { StepExecution } from '../../src/saga/model/index.ts';
+import { eagerClientOn } from '../../src/worker/eager-start.ts';
+import { sharedTemporal } from '../support/temporal.ts';
 
 describe('the eager start', () => {
   afterEach(() => mock.restoreAll());

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { ISOLATE_TIMEOUT } from '../../src/worker/options.js';
-import { withOwnWorkflows } from '../support/own-workflows.js';
-import { listen, standStill } from '../support/stander.js';
+import { ISOLATE_TIMEOUT } from '../../src/worker/options.ts';
+import { withOwnWorkflows } from '../support/own-workflows.ts';
+import { listen, standStill } from '../support/stander.ts';
 
 /** By default, the SDK aborts workflow code after 5 s. */
 const PAUSE_MS = 6_000;

@@ -3,16 +3,16 @@ import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
-import { temporaryFolder } from '../support/cleanup.js';
-import { freePort } from '../../src/platform/http/free-port.js';
-import { connectTemporal, temporalConfig } from '../../src/platform/temporal/connect.js';
-import { pollersOf } from '../../src/platform/temporal/pollers.js';
-import { startAddedServices } from '../support/added-steps.js';
-import { built, ROOT } from '../support/build.js';
-import { createDatabase } from '../support/postgres.js';
-import { startProcess } from '../support/process.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { isUp } from '../support/wire.js';
+import { temporaryFolder } from '../support/cleanup.ts';
+import { freePort } from '../../src/platform/http/free-port.ts';
+import { connectTemporal, temporalConfig } from '../../src/platform/temporal/connect.ts';
+import { pollersOf } from '../../src/platform/temporal/pollers.ts';
+import { startAddedServices } from '../support/added-steps.ts';
+import { built, ROOT } from '../support/build.ts';
+import { createDatabase } from '../support/postgres.ts';
+import { startProcess } from '../support/process.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { isUp } from '../support/wire.ts';
 
 const PROCESSES = {
   api: ['orders', 'DATABASE_URL', 'PORT'],

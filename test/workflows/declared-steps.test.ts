@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { DONE, progressOf, startOrderRuns } from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
+import { DONE, progressOf, startOrderRuns } from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
 
 describe('a confirmed order', () => {
   let runs: OrderRuns;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { paymentStepOf } from '../../src/domain/money-facts.js';
-import type { Order } from '../../src/domain/order.js';
-import { pendingSteps } from '../../src/saga/common/index.js';
-import type { SagaStart, StepRecord } from '../../src/saga/common/index.js';
-import { orderSaga } from '../../src/workflows/order-saga.js';
+import { paymentStepOf } from '../../src/domain/money-facts.ts';
+import type { Order } from '../../src/domain/order.ts';
+import { pendingSteps } from '../../src/saga/common/index.ts';
+import type { SagaStart, StepRecord } from '../../src/saga/common/index.ts';
+import { orderSaga } from '../../src/workflows/order-saga.ts';
 import {
   DONE,
   endOf,
@@ -11,14 +11,14 @@ import {
   SOLD_OUT,
   startOrderRuns,
   untilStuck,
-} from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, memoOf, PLAN } from '../support/orders.js';
-import { resetTo, resetToStart } from '../support/reset.js';
-import { until } from '../support/until.js';
-import { startWorkflowWorker } from '../support/workflow-worker.js';
-import { countOf, effectsHeld, operationsOf } from '../support/world.js';
-import type { Call } from '../support/world.js';
+} from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
+import { anInput, memoOf, PLAN } from '../support/orders.ts';
+import { resetTo, resetToStart } from '../support/reset.ts';
+import { until } from '../support/until.ts';
+import { startWorkflowWorker } from '../support/workflow-worker.ts';
+import { countOf, effectsHeld, operationsOf } from '../support/world.ts';
+import type { Call } from '../support/world.ts';
 
 describe('an order that an earlier run may have worked on', () => {
   let runs: OrderRuns;

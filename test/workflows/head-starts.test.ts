@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import type { StepRecord } from '../../src/saga/common/index.js';
-import { isBuiltIn } from '../support/added-steps.js';
-import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, anOlderInput, anOrder, LIMITS } from '../support/orders.js';
-import { effectsHeld } from '../support/world.js';
-import type { Call, Operation } from '../support/world.js';
+import type { StepRecord } from '../../src/saga/common/index.ts';
+import { isBuiltIn } from '../support/added-steps.ts';
+import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
+import { anInput, anOlderInput, anOrder, LIMITS } from '../support/orders.ts';
+import { effectsHeld } from '../support/world.ts';
+import type { Call, Operation } from '../support/world.ts';
 
 const TEN_STEPS = Array.from({ length: 10 }, (_, index) => `s${index}`);
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
-import { isAddedActivity, isBuiltIn } from '../support/added-steps.js';
-import { anInput } from '../support/orders.js';
-import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.js';
-import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
-import { replayAll } from '../support/replay.js';
-import { until } from '../support/until.js';
-import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.js';
-import type { Call } from '../support/world.js';
+import { isAddedActivity, isBuiltIn } from '../support/added-steps.ts';
+import { anInput } from '../support/orders.ts';
+import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.ts';
+import type { OrderHandle, OrderRuns } from '../support/order-runs.ts';
+import { replayAll } from '../support/replay.ts';
+import { until } from '../support/until.ts';
+import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.ts';
+import type { Call } from '../support/world.ts';
 
 const aLocalInput = () => ({ ...anInput(), stepExecution: 'local' as const });
 

@@ -4,17 +4,17 @@ import { Client, Connection } from '@temporalio/client';
 import type { DataConverter, PayloadCodec } from '@temporalio/common';
 import type { WorkerOptions } from '@temporalio/worker';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { parseConfig } from '../../src/platform/config.js';
-import { dataConverterOf } from '../../src/platform/temporal/encryption.js';
-import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.js';
-import { expectBug } from '../support/bugs.js';
-import { DONE, endOf, eventsOf, progressOf, taskFailureOf } from '../support/order-runs.js';
-import { anInput, anOrder, boundOrders, memoOf } from '../support/orders.js';
-import { sharedTemporal } from '../support/temporal.js';
-import { until } from '../support/until.js';
-import { workerOptions } from '../support/workflow-worker.js';
-import { createWorld, operationsOf } from '../support/world.js';
-import type { Scenario, World } from '../support/world.js';
+import { parseConfig } from '../../src/platform/config.ts';
+import { dataConverterOf } from '../../src/platform/temporal/encryption.ts';
+import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.ts';
+import { expectBug } from '../support/bugs.ts';
+import { DONE, endOf, eventsOf, progressOf, taskFailureOf } from '../support/order-runs.ts';
+import { anInput, anOrder, boundOrders, memoOf } from '../support/orders.ts';
+import { sharedTemporal } from '../support/temporal.ts';
+import { until } from '../support/until.ts';
+import { workerOptions } from '../support/workflow-worker.ts';
+import { createWorld, operationsOf } from '../support/world.ts';
+import type { Scenario, World } from '../support/world.ts';
 
 const converterOf = (keys: string) =>
   dataConverterOf(parseConfig({ PAYLOAD_ENCRYPTION_KEYS: keys }).encryptionKeys);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
 import type { Payload, PayloadCodec } from '@temporalio/common';
-import { DONE, endOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, boundOrders, memoOf } from '../support/orders.js';
-import { until } from '../support/until.js';
-import { startWorkflowWorker } from '../support/workflow-worker.js';
-import { countOf } from '../support/world.js';
+import { DONE, endOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
+import { anInput, boundOrders, memoOf } from '../support/orders.ts';
+import { until } from '../support/until.ts';
+import { startWorkflowWorker } from '../support/workflow-worker.ts';
+import { countOf } from '../support/world.ts';
 
 /** Hides both the data and its encoding, as an encrypting codec does. */
 const codec: PayloadCodec = {

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
 import pLimit from 'p-limit';
-import { stoppedAdvice } from '../../src/client/advice.js';
-import { hasCompensation } from '../../src/workflows/order-saga.js';
-import { isAddedActivity } from '../support/added-steps.js';
-import { expectBug } from '../support/bugs.js';
-import { DONE, eventsOf, SOLD_OUT, startOrderRuns, taskFailureOf } from '../support/order-runs.js';
-import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
-import { anInput, anOlderInput, anOrder } from '../support/orders.js';
-import { replay } from '../support/replay.js';
-import { isSelected } from '../support/runner.js';
-import { until } from '../support/until.js';
-import { BEHAVIOURS, effectsHeld, operationsOf } from '../support/world.js';
-import type { Behaviour, Call, Operation } from '../support/world.js';
+import { stoppedAdvice } from '../../src/client/advice.ts';
+import { hasCompensation } from '../../src/workflows/order-saga.ts';
+import { isAddedActivity } from '../support/added-steps.ts';
+import { expectBug } from '../support/bugs.ts';
+import { DONE, eventsOf, SOLD_OUT, startOrderRuns, taskFailureOf } from '../support/order-runs.ts';
+import type { OrderHandle, OrderRuns } from '../support/order-runs.ts';
+import { anInput, anOlderInput, anOrder } from '../support/orders.ts';
+import { replay } from '../support/replay.ts';
+import { isSelected } from '../support/runner.ts';
+import { until } from '../support/until.ts';
+import { BEHAVIOURS, effectsHeld, operationsOf } from '../support/world.ts';
+import type { Behaviour, Call, Operation } from '../support/world.ts';
 
 /** A cancel comes during the call of this operation. */
 const CANCEL_POINTS = [

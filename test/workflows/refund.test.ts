@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { Refunds } from '../../src/orders/bind-refunds.js';
-import { digestOf } from '../../src/saga/internal/index.js';
-import { DONE, endOf, eventsOf, startOrderRuns } from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, boundRefunds } from '../support/orders.js';
-import { resetToStart } from '../support/reset.js';
-import { until } from '../support/until.js';
-import { countOf, operationsOf } from '../support/world.js';
-import type { Call, Scenario } from '../support/world.js';
+import type { Refunds } from '../../src/orders/bind-refunds.ts';
+import { digestOf } from '../../src/saga/internal/index.ts';
+import { DONE, endOf, eventsOf, startOrderRuns } from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
+import { anInput, boundRefunds } from '../support/orders.ts';
+import { resetToStart } from '../support/reset.ts';
+import { until } from '../support/until.ts';
+import { countOf, operationsOf } from '../support/world.ts';
+import type { Call, Scenario } from '../support/world.ts';
 
 const ADA = { step: 'refund', who: 'ada', why: 'refunded by hand' };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { DeterminismViolationError } from '@temporalio/workflow';
-import { itReplays } from '../support/stored-replays.js';
-import { workflowBundle } from '../support/workflow-bundle.js';
-import { RECORDINGS } from './histories/recordings.js';
-import { historyFiles, loadHistory } from '../support/history-files.js';
-import { replay } from '../support/replay.js';
+import { itReplays } from '../support/stored-replays.ts';
+import { workflowBundle } from '../support/workflow-bundle.ts';
+import { RECORDINGS } from './histories/recordings.ts';
+import { historyFiles, loadHistory } from '../support/history-files.ts';
+import { replay } from '../support/replay.ts';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { freeEventsAt, wakePeriodAt } from '../../src/saga/client/temporal/wakes.js';
-import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
-import { anInput, anOrder } from '../support/orders.js';
-import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.js';
+import { freeEventsAt, wakePeriodAt } from '../../src/saga/client/temporal/wakes.ts';
+import { DONE, eventsOf, progressOf, startOrderRuns } from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
+import { anInput, anOrder } from '../support/orders.ts';
+import { BEHAVIOURS, countOf, effectsHeld, operationsOf } from '../support/world.ts';
 
 describe('an order with a step of the shop, under time skipping,', () => {
   let runs: OrderRuns;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { paymentStepOf } from '../../src/domain/money-facts.js';
+import { paymentStepOf } from '../../src/domain/money-facts.ts';
 import {
   DONE,
   endOf,
@@ -8,12 +8,12 @@ import {
   SOLD_OUT,
   startOrderRuns,
   untilStuck,
-} from '../support/order-runs.js';
-import type { OrderRuns } from '../support/order-runs.js';
-import { anInput } from '../support/orders.js';
-import { until } from '../support/until.js';
-import { countOf, effectsHeld } from '../support/world.js';
-import type { Call } from '../support/world.js';
+} from '../support/order-runs.ts';
+import type { OrderRuns } from '../support/order-runs.ts';
+import { anInput } from '../support/orders.ts';
+import { until } from '../support/until.ts';
+import { countOf, effectsHeld } from '../support/world.ts';
+import type { Call } from '../support/world.ts';
 
 const ADA = { step: 'payment', who: 'ada', why: 'refunded by hand' };
 

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { Worker } from '@temporalio/worker';
-import { SEARCH_ATTRIBUTES } from '../../src/platform/temporal/search-attributes.js';
-import { reconcileOnce } from '../../src/saga/client/index.js';
-import type { placeOrder } from '../../src/workflows/index.js';
-import { anInput, anOrder, boundOrders } from '../support/orders.js';
-import { createTimeSkippingEnvironment } from '../support/time-skipping-server.js';
-import { workerOptions } from '../support/workflow-worker.js';
-import { createWorld, operationsOf } from '../support/world.js';
-import type { Call, Scenario, World } from '../support/world.js';
+import { SEARCH_ATTRIBUTES } from '../../src/platform/temporal/search-attributes.ts';
+import { reconcileOnce } from '../../src/saga/client/index.ts';
+import type { placeOrder } from '../../src/workflows/index.ts';
+import { anInput, anOrder, boundOrders } from '../support/orders.ts';
+import { createTimeSkippingEnvironment } from '../support/time-skipping-server.ts';
+import { workerOptions } from '../support/workflow-worker.ts';
+import { createWorld, operationsOf } from '../support/world.ts';
+import type { Call, Scenario, World } from '../support/world.ts';
 
 /** `temporal.api.enums.v1.IndexedValueType` */
 const KEYWORD = 2;

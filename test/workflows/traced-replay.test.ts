@@ -1,6 +1,6 @@
-import { historyFiles } from '../support/history-files.js';
-import { itReplays } from '../support/stored-replays.js';
-import { workflowBundle } from '../support/workflow-bundle.js';
+import { historyFiles } from '../support/history-files.ts';
+import { itReplays } from '../support/stored-replays.ts';
+import { workflowBundle } from '../support/workflow-bundle.ts';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
 

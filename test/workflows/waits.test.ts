@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure } from '@temporalio/common';
-import { paymentStepOf } from '../../src/domain/money-facts.js';
+import { paymentStepOf } from '../../src/domain/money-facts.ts';
 import {
   DONE,
   endOf,
@@ -8,12 +8,12 @@ import {
   progressOf,
   SOLD_OUT,
   startOrderRuns,
-} from '../support/order-runs.js';
-import type { OrderHandle, OrderRuns } from '../support/order-runs.js';
-import { anInput, anOlderInput, anOrder } from '../support/orders.js';
-import { replay } from '../support/replay.js';
-import { countOf, effectsHeld, operationsOf } from '../support/world.js';
-import type { Call } from '../support/world.js';
+} from '../support/order-runs.ts';
+import type { OrderHandle, OrderRuns } from '../support/order-runs.ts';
+import { anInput, anOlderInput, anOrder } from '../support/orders.ts';
+import { replay } from '../support/replay.ts';
+import { countOf, effectsHeld, operationsOf } from '../support/world.ts';
+import type { Call } from '../support/world.ts';
 
 const pendingFor =
   (calls: number) =>

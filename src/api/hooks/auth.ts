@@ -1,16 +1,16 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { TokenLimits } from '../../platform/client-store.js';
-import { ConfigError } from '../../platform/config.js';
-import type { Credential } from '../../platform/config.js';
-import { unauthorized } from '../../platform/http/bearer-token.js';
-import { isFromOutside } from '../../platform/http/local-host.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { rawValues } from '../../platform/http/well-formed.js';
-import { DEMO_TOKENS } from '../../platform/payment-config.js';
-import type { RateLimits } from './rate-limits.js';
-import type { StoredTokens } from './stored-tokens.js';
+import type { TokenLimits } from '../../platform/client-store.ts';
+import { ConfigError } from '../../platform/config.ts';
+import type { Credential } from '../../platform/config.ts';
+import { unauthorized } from '../../platform/http/bearer-token.ts';
+import { isFromOutside } from '../../platform/http/local-host.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { rawValues } from '../../platform/http/well-formed.ts';
+import { DEMO_TOKENS } from '../../platform/payment-config.ts';
+import type { RateLimits } from './rate-limits.ts';
+import type { StoredTokens } from './stored-tokens.ts';
 
 const DEMO_TOKEN_DETAIL =
   'This demo token is public, so it works only at local addresses, and not through a proxy. Set your own tokens ' +

@@ -4,7 +4,7 @@
  * fingerprints depend on that.
  */
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../../platform/http/app.js';
+import type { HttpApp } from '../../platform/http/app.ts';
 
 type Fields = Record<string, unknown>;
 

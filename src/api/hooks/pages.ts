@@ -1,5 +1,5 @@
 import helmet from 'helmet';
-import type { HttpApp } from '../../platform/http/app.js';
+import type { HttpApp } from '../../platform/http/app.ts';
 
 /** Pages may load files from this origin and call it. Inline code, other origins and framing are blocked. */
 const CONTENT_SECURITY_POLICY = {

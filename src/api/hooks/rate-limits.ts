@@ -1,7 +1,7 @@
 import { normalizeIP } from '@fastify/rate-limit';
 import type { FastifyRequest } from 'fastify';
-import { Problem } from '../../platform/http/problem.js';
-import { API_PROBLEMS } from '../problems.js';
+import { Problem } from '../../platform/http/problem.ts';
+import { API_PROBLEMS } from '../problems.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -1,9 +1,9 @@
 import type { FastifyRequest } from 'fastify';
-import { bodyField } from '../../platform/http/field-names.js';
-import { Problem } from '../../platform/http/problem.js';
-import { API_PROBLEMS } from '../problems.js';
-import { findCardNumber, isCardNumber } from './card-data.js';
-import type { JsonPath } from './card-data.js';
+import { bodyField } from '../../platform/http/field-names.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { API_PROBLEMS } from '../problems.ts';
+import { findCardNumber, isCardNumber } from './card-data.ts';
+import type { JsonPath } from './card-data.ts';
 
 /**
  * Makes a `preValidation` hook that rejects card data in the body or the key. It runs before the schema check, so the

@@ -1,11 +1,11 @@
 import type { FastifyRequest } from 'fastify';
-import { isOrderId } from '../../domain/order-id.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { PROBES } from '../../platform/http/connections.js';
-import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import { digestOf } from '../../saga/internal/index.js';
-import type { Authentication } from './auth.js';
-import { isCardNumber } from './card-data.js';
+import { isOrderId } from '../../domain/order-id.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { PROBES } from '../../platform/http/connections.ts';
+import { readIdempotencyKey } from '../../platform/http/idempotency-key.ts';
+import { digestOf } from '../../saga/internal/index.ts';
+import type { Authentication } from './auth.ts';
+import { isCardNumber } from './card-data.ts';
 
 /**
  * Logs one entry per request, with its caller, route and status. Of the client's input it logs only the order ID and

@@ -1,10 +1,10 @@
 /** Enforces what each route declares in its `config`. The OpenAPI document derives from the same declarations. */
 import type { FastifyReply, FastifyRequest, RouteOptions } from 'fastify';
-import type { HttpApp } from '../../platform/http/app.js';
-import { PROBES } from '../../platform/http/connections.js';
-import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import type { Authentication } from './auth.js';
-import type { RateLimits } from './rate-limits.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { PROBES } from '../../platform/http/connections.ts';
+import { readIdempotencyKey } from '../../platform/http/idempotency-key.ts';
+import type { Authentication } from './auth.ts';
+import type { RateLimits } from './rate-limits.ts';
 
 /** `anyone` is any tenant or operator. A `custom` route checks a credential of its own. */
 export type Access = 'public' | 'custom' | 'tenant' | 'operator' | 'anyone';

@@ -1,7 +1,7 @@
 /** The named schemas of the OpenAPI document. A generated client has one type for each. */
 import { Type } from 'typebox';
 import type { TSchema, TUnsafe } from 'typebox';
-import type { DocumentOf } from '../../orders/schema-parts.js';
+import type { DocumentOf } from '../../orders/schema-parts.ts';
 
 /**
  * The order in which releases have published their schemas. Client generators name a nested type after the first

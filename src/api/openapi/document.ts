@@ -1,16 +1,16 @@
 import swagger from '@fastify/swagger';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
-import type { HttpApp } from '../../platform/http/app.js';
-import { VERSION } from '../../platform/version.js';
-import type { RouteContext } from '../routes/context.js';
-import { component, componentSchemas } from './components.js';
-import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.js';
-import { completeOperation, swaggerSchemaOf } from './operation.js';
-import { addPage, DOCS } from './page.js';
-import { problemExamples } from './problem-documents.js';
-import { jsonResponse } from './responses.js';
-import { WEBHOOK_EVENTS } from './webhook-events.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { VERSION } from '../../platform/version.ts';
+import type { RouteContext } from '../routes/context.ts';
+import { component, componentSchemas } from './components.ts';
+import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.ts';
+import { completeOperation, swaggerSchemaOf } from './operation.ts';
+import { addPage, DOCS } from './page.ts';
+import { problemExamples } from './problem-documents.ts';
+import { jsonResponse } from './responses.ts';
+import { WEBHOOK_EVENTS } from './webhook-events.ts';
 
 const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   openapi: '3.1.1',

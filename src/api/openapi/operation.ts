@@ -1,13 +1,13 @@
 /** Derives from a route's declaration the parts of its operation that @fastify/swagger cannot. */
 import type { FastifySchema, RouteOptions } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import { PROBES } from '../../platform/http/connections.js';
-import { policyOf } from '../hooks/route-policy.js';
-import type { Access, RoutePolicy } from '../hooks/route-policy.js';
-import { HEADERS, REQUEST_HEADERS } from './headers.js';
-import type { Header, HeaderName } from './headers.js';
-import { problemResponses } from './responses.js';
-import type { DeclaredResponse } from './responses.js';
+import { PROBES } from '../../platform/http/connections.ts';
+import { policyOf } from '../hooks/route-policy.ts';
+import type { Access, RoutePolicy } from '../hooks/route-policy.ts';
+import { HEADERS, REQUEST_HEADERS } from './headers.ts';
+import type { Header, HeaderName } from './headers.ts';
+import { problemResponses } from './responses.ts';
+import type { DeclaredResponse } from './responses.ts';
 
 declare module 'fastify' {
   interface FastifySchema {

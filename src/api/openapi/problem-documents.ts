@@ -1,11 +1,11 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
-import { REFUND_FAILED, refundResponseOf } from '../../orders/refund-responses.js';
-import { OUTCOME_PROBLEMS, responseOf } from '../../orders/responses.js';
-import { Problem, problemBody } from '../../platform/http/problem.js';
-import type { ProblemType } from '../../platform/http/problem.js';
-import { cancelledOutcome } from '../../saga/model/index.js';
-import { ALL_PROBLEMS } from '../problems.js';
-import type { Header } from './headers.js';
+import { REFUND_FAILED, refundResponseOf } from '../../orders/refund-responses.ts';
+import { OUTCOME_PROBLEMS, responseOf } from '../../orders/responses.ts';
+import { Problem, problemBody } from '../../platform/http/problem.ts';
+import type { ProblemType } from '../../platform/http/problem.ts';
+import { cancelledOutcome } from '../../saga/model/index.ts';
+import { ALL_PROBLEMS } from '../problems.ts';
+import type { Header } from './headers.ts';
 
 export const EXAMPLE_ORDER_ID = 'ORD-019ade0f6b1c7d20a4e81f0c2b3d4e5f';
 export const EXAMPLE_REFUND_ID = 'REF-7d1c0b5e2a9f48c3b6e0d4a1f8c2e957';

@@ -1,9 +1,9 @@
 /** The examples of responses and events. Without one, the page at /docs makes up random text and huge numbers. */
 import type { TSchema } from 'typebox';
-import type { OrderDocument, RefundDocument } from '../../orders/documents.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { EventType } from '../../webhooks/endpoints.js';
-import { EXAMPLE_ORDER_ID, EXAMPLE_REFUND_ID, EXAMPLE_SAGA_ID } from './problem-documents.js';
+import type { OrderDocument, RefundDocument } from '../../orders/documents.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import type { EventType } from '../../webhooks/endpoints.ts';
+import { EXAMPLE_ORDER_ID, EXAMPLE_REFUND_ID, EXAMPLE_SAGA_ID } from './problem-documents.ts';
 
 export const EXAMPLE_ENDPOINT_URL = 'https://shop.example.com/webhooks';
 

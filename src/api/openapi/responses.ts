@@ -1,16 +1,16 @@
 /** Builds the entries of a route's `schema.response`. */
 import type { OpenAPIV3_1 } from 'openapi-types';
 import type { TSchema } from 'typebox';
-import { ALL_PROBLEMS } from '../problems.js';
-import { ProblemResponse } from '../schemas/documents.js';
-import type { Header } from './headers.js';
+import { ALL_PROBLEMS } from '../problems.ts';
+import { ProblemResponse } from '../schemas/documents.ts';
+import type { Header } from './headers.ts';
 import {
   EXAMPLE_ORDER_ID,
   EXAMPLE_SAGA_ID,
   headersOfProblem,
   isOutcome,
-} from './problem-documents.js';
-import { exampleOf } from './response-examples.js';
+} from './problem-documents.ts';
+import { exampleOf } from './response-examples.ts';
 
 type Links = Record<string, OpenAPIV3_1.LinkObject>;
 

@@ -2,10 +2,10 @@
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
 import type { TSchema } from 'typebox';
-import { EVENT_TYPES } from '../../webhooks/endpoints.js';
-import { OrderResponse, RefundResponse } from '../schemas/documents.js';
-import { component } from './components.js';
-import { eventExampleOf } from './response-examples.js';
+import { EVENT_TYPES } from '../../webhooks/endpoints.ts';
+import { OrderResponse, RefundResponse } from '../schemas/documents.ts';
+import { component } from './components.ts';
+import { eventExampleOf } from './response-examples.ts';
 
 const eventOf = (prefix: string, data: TSchema): TSchema =>
   Type.Object({

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import type { OrderEvent } from './order-watch.js';
+import type { OrderEvent } from './order-watch.ts';
 
 /** How long a client waits before it reconnects. This covers the gap in a rolling deployment. */
 const RETRY_MS = 1_000;

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { createEventStream } from './event-stream.js';
-import type { EventStream } from './event-stream.js';
+import { createEventStream } from './event-stream.ts';
+import type { EventStream } from './event-stream.ts';
 
 /** Proxies close a connection that is silent for 30 s or more. */
 const HEARTBEAT_MS = 15_000;

@@ -1,13 +1,13 @@
 /** How retries and resolves treat a hold. The routes of orders and of refunds share this. */
-import type { Hold } from '../../domain/money-facts.js';
-import type { Orders } from '../../orders/bind-orders.js';
-import type { Refunds } from '../../orders/bind-refunds.js';
-import type { HeldResolves, Resolver } from '../../orders/mirror/held-resolves.js';
-import type { MoneyCall } from '../../orders/store/held-calls.js';
-import { Problem } from '../../platform/http/problem.js';
-import type { SagaRow } from '../../saga/postgres/index.js';
-import { isRepeat } from '../../saga/internal/index.js';
-import { succeedsInTime } from '../../saga/internal/temporal.js';
+import type { Hold } from '../../domain/money-facts.ts';
+import type { Orders } from '../../orders/bind-orders.ts';
+import type { Refunds } from '../../orders/bind-refunds.ts';
+import type { HeldResolves, Resolver } from '../../orders/mirror/held-resolves.ts';
+import type { MoneyCall } from '../../orders/store/held-calls.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
+import { isRepeat } from '../../saga/internal/index.ts';
+import { succeedsInTime } from '../../saga/internal/temporal.ts';
 
 /** The 409 for an action that a hold rules out. @param notStuck the route's problem for a call that is not stuck. */
 export const heldProblem = ({ type, fields }: Problem, { at }: Hold): Problem =>

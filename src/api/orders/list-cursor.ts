@@ -1,4 +1,4 @@
-import type { ListPosition } from '../../orders/store/order-lists.js';
+import type { ListPosition } from '../../orders/store/order-lists.ts';
 
 /**
  * A cursor holds only the position of the next page. It need not be secret, because the tenant comes from the token and

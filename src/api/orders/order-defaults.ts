@@ -1,7 +1,7 @@
 /** Decides whether an order may leave out the fields that have defaults. */
-import type { Config } from '../../platform/config.js';
-import { isDemo, ReadFailed } from '../../platform/downstream/charges.js';
-import { remembered } from '../../util/remembered.js';
+import type { Config } from '../../platform/config.ts';
+import { isDemo, ReadFailed } from '../../platform/downstream/charges.ts';
+import { remembered } from '../../util/remembered.ts';
 
 /** The service at the same URL can change its provider while the API runs. */
 const MAX_AGE_MS = 5_000;

@@ -1,11 +1,11 @@
 /** Turns the body of `POST /orders` into the workflow's input. */
-import type { Order } from '../../domain/order.js';
-import type { PrivateFields } from '../../orders/store/order-rows.js';
-import { activeNames } from '../../platform/downstream/shop-services.js';
-import { inFieldOrder } from '../schemas/items.js';
-import { DEFAULT_CURRENCY, DEFAULT_ITEMS, DEFAULT_PAYMENT_METHOD } from '../schemas/place-order.js';
-import type { PlaceOrderBody } from '../schemas/place-order.js';
-import type { OrderRules } from './order-limits.js';
+import type { Order } from '../../domain/order.ts';
+import type { PrivateFields } from '../../orders/store/order-rows.ts';
+import { activeNames } from '../../platform/downstream/shop-services.ts';
+import { inFieldOrder } from '../schemas/items.ts';
+import { DEFAULT_CURRENCY, DEFAULT_ITEMS, DEFAULT_PAYMENT_METHOD } from '../schemas/place-order.ts';
+import type { PlaceOrderBody } from '../schemas/place-order.ts';
+import type { OrderRules } from './order-limits.ts';
 
 /** The route stores the private fields, and `amount` becomes `amountMinor`. */
 type RequestField = Exclude<keyof PlaceOrderBody, keyof PrivateFields | 'amount'>;

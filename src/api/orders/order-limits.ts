@@ -1,7 +1,7 @@
 /** The rules for a new order that depend on the deployment, and so are not in the schema. */
-import type { Config } from '../../platform/config.js';
-import type { PlaceOrderBody } from '../schemas/place-order.js';
-import type { HasDefaults } from './order-defaults.js';
+import type { Config } from '../../platform/config.ts';
+import type { PlaceOrderBody } from '../schemas/place-order.ts';
+import type { HasDefaults } from './order-defaults.ts';
 
 export type OrderRules = Pick<Config, 'maxAmount' | 'orderDefaults' | 'payments' | 'shopServices'>;
 

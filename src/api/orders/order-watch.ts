@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { FastifyBaseLogger } from 'fastify';
-import { documentOfRow } from '../../orders/documents.js';
-import type { TemporalUi } from '../../orders/documents.js';
-import type { OrderChanges } from '../../orders/store/order-changes.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { OutcomeFeed } from '../../saga/postgres/index.js';
+import { documentOfRow } from '../../orders/documents.ts';
+import type { TemporalUi } from '../../orders/documents.ts';
+import type { OrderChanges } from '../../orders/store/order-changes.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { OutcomeFeed } from '../../saga/postgres/index.ts';
 
 /** The polling interval. It feels immediate to a person, and costs one query for all watched orders. */
 const POLL_MS = 500;

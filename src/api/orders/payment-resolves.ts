@@ -1,20 +1,20 @@
 /** What a resolve of an order's payment does. */
 import type { Static } from 'typebox';
-import { paymentStepOf, resolveOf } from '../../domain/money-facts.js';
-import { termsFor } from '../../domain/resolve-terms.js';
-import type { Resolver } from '../../orders/mirror/held-resolves.js';
-import type { MoneyCall } from '../../orders/store/held-calls.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { Problem } from '../../platform/http/problem.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { SagaRow } from '../../saga/postgres/index.js';
-import { API_PROBLEMS } from '../problems.js';
-import type { RouteContext } from '../routes/context.js';
-import { stateOf } from '../schemas/accepted-request.js';
-import type { AcceptedRequest } from '../schemas/accepted-request.js';
-import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.js';
-import { isAsStored, refusePaidOutside, whyNotCompensation } from './resolve-rules.js';
-import { compensationWarning, heldWarning, warningField } from './resolve-warnings.js';
+import { paymentStepOf, resolveOf } from '../../domain/money-facts.ts';
+import { termsFor } from '../../domain/resolve-terms.ts';
+import type { Resolver } from '../../orders/mirror/held-resolves.ts';
+import type { MoneyCall } from '../../orders/store/held-calls.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
+import { API_PROBLEMS } from '../problems.ts';
+import type { RouteContext } from '../routes/context.ts';
+import { stateOf } from '../schemas/accepted-request.ts';
+import type { AcceptedRequest } from '../schemas/accepted-request.ts';
+import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.ts';
+import { isAsStored, refusePaidOutside, whyNotCompensation } from './resolve-rules.ts';
+import { compensationWarning, heldWarning, warningField } from './resolve-warnings.ts';
 
 type Accepted = Static<typeof AcceptedRequest>;
 

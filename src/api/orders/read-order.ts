@@ -1,10 +1,10 @@
 import type { FastifyRequest } from 'fastify';
-import { isOrderId } from '../../domain/order-id.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import type { OrderReader } from '../../orders/store/orders.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { Authentication } from '../hooks/auth.js';
+import { isOrderId } from '../../domain/order-id.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { OrderReader } from '../../orders/store/orders.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import type { Authentication } from '../hooks/auth.ts';
 
 /**
  * Reads an order's row. A tenant can read its own orders, and an operator those that its token reaches.

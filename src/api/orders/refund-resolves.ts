@@ -1,27 +1,27 @@
 /** What a resolve of a refund does. */
-import { resolveOf } from '../../domain/money-facts.js';
-import { termsFor } from '../../domain/resolve-terms.js';
-import type { RefundDocument } from '../../orders/documents.js';
-import type { Resolver } from '../../orders/mirror/held-resolves.js';
-import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
-import { documentOfRefund } from '../../orders/refund-documents.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { moneyStepOf } from '../../orders/store/refund-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
-import { Problem } from '../../platform/http/problem.js';
-import { isFinal, isSettled } from '../../saga/model/index.js';
-import { targetOf } from '../../saga/internal/index.js';
-import { API_PROBLEMS } from '../problems.js';
-import type { RouteContext } from '../routes/context.js';
-import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.js';
+import { resolveOf } from '../../domain/money-facts.ts';
+import { termsFor } from '../../domain/resolve-terms.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
+import type { Resolver } from '../../orders/mirror/held-resolves.ts';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';
+import { documentOfRefund } from '../../orders/refund-documents.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { moneyStepOf } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { isFinal, isSettled } from '../../saga/model/index.ts';
+import { targetOf } from '../../saga/internal/index.ts';
+import { API_PROBLEMS } from '../problems.ts';
+import type { RouteContext } from '../routes/context.ts';
+import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.ts';
 import {
   isAsStored,
   NO_MONEY,
   refusePaidOutside,
   whyNotFailedRefund,
   whyNotStuckRefund,
-} from './resolve-rules.js';
-import { heldWarning, refundWarning, warningField } from './resolve-warnings.js';
+} from './resolve-rules.ts';
+import { heldWarning, refundWarning, warningField } from './resolve-warnings.ts';
 
 export interface RefundResolve extends Resolver {
   readonly step: string | undefined;

@@ -1,14 +1,14 @@
 /** What a refund request means for an order, and whether it may start. */
-import { rulesOutRefunds } from '../../domain/dispute.js';
-import { areSameUnits, withoutUnits } from '../../domain/items.js';
-import { itemsInWords } from '../../domain/order.js';
-import type { OrderItem } from '../../domain/order.js';
-import { returnsGoods } from '../../domain/refund.js';
-import type { Refund } from '../../domain/refund.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { Problem } from '../../platform/http/problem.js';
-import { API_PROBLEMS, invalid } from '../problems.js';
-import { inFieldOrder } from '../schemas/items.js';
+import { rulesOutRefunds } from '../../domain/dispute.ts';
+import { areSameUnits, withoutUnits } from '../../domain/items.ts';
+import { itemsInWords } from '../../domain/order.ts';
+import type { OrderItem } from '../../domain/order.ts';
+import { returnsGoods } from '../../domain/refund.ts';
+import type { Refund } from '../../domain/refund.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { API_PROBLEMS, invalid } from '../problems.ts';
+import { inFieldOrder } from '../schemas/items.ts';
 
 export interface RefundAsked {
   readonly amount?: number;

@@ -1,21 +1,21 @@
 /** When a resolve of money may have `paidOutside`. */
-import { rulesOutRefunds } from '../../domain/dispute.js';
-import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.js';
-import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.js';
-import { formatMoney } from '../../domain/money.js';
-import { partialCaptureAdvice } from '../../domain/partial-capture.js';
-import { heldAt } from '../../domain/resolve-covers.js';
-import { isPaidOutside } from '../../domain/resolve-terms.js';
-import type { RefundDocument } from '../../orders/documents.js';
-import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
-import { partlyPaidWarning } from '../../orders/refund-documents.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
-import { Problem } from '../../platform/http/problem.js';
-import type { Intervention } from '../../saga/model/index.js';
-import { API_PROBLEMS } from '../problems.js';
-import { madeAs } from './resolve-warnings.js';
+import { rulesOutRefunds } from '../../domain/dispute.ts';
+import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.ts';
+import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { partialCaptureAdvice } from '../../domain/partial-capture.ts';
+import { heldAt } from '../../domain/resolve-covers.ts';
+import { isPaidOutside } from '../../domain/resolve-terms.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';
+import { partlyPaidWarning } from '../../orders/refund-documents.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import type { Intervention } from '../../saga/model/index.ts';
+import { API_PROBLEMS } from '../problems.ts';
+import { madeAs } from './resolve-warnings.ts';
 
 export const NO_MONEY = 'This step returns no money.';
 

@@ -4,19 +4,19 @@ import {
   dashboardRefundsLike,
   providerRefundsOf,
   refundUnder,
-} from '../../domain/money-facts.js';
-import type { OwnRefund } from '../../domain/money-facts.js';
-import { isKnownCharged, paymentWarning } from '../../domain/money-statement.js';
-import { formatMoney } from '../../domain/money.js';
-import { partialCaptureAdvice } from '../../domain/partial-capture.js';
-import { coversOf, heldAt, restOf } from '../../domain/resolve-covers.js';
-import type { Covers } from '../../domain/resolve-covers.js';
-import type { PaymentRead } from '../../orders/mirror/payment-updates.js';
-import { withoutRefund } from '../../orders/store/order-rows.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { toOwnRefund } from '../../orders/store/refund-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
-import { isFinal } from '../../saga/model/index.js';
+} from '../../domain/money-facts.ts';
+import type { OwnRefund } from '../../domain/money-facts.ts';
+import { isKnownCharged, paymentWarning } from '../../domain/money-statement.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { partialCaptureAdvice } from '../../domain/partial-capture.ts';
+import { coversOf, heldAt, restOf } from '../../domain/resolve-covers.ts';
+import type { Covers } from '../../domain/resolve-covers.ts';
+import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';
+import { withoutRefund } from '../../orders/store/order-rows.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import { isFinal } from '../../saga/model/index.ts';
 
 const PAY_IF_RESOLVED =
   'Wait until the step is no longer stuck. If it is then resolved, return that money by other means, unless someone already has.';

@@ -1,10 +1,10 @@
 import { Type } from 'typebox';
-import { oneOf, orNull } from '../../orders/schema-parts.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { component } from '../openapi/components.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { NoQuery } from '../schemas/common.js';
-import type { RouteContext } from './context.js';
+import { oneOf, orNull } from '../../orders/schema-parts.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { component } from '../openapi/components.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { NoQuery } from '../schemas/common.ts';
+import type { RouteContext } from './context.ts';
 
 const Caller = component(
   'Caller',

@@ -2,13 +2,13 @@ import type { Payload } from '@temporalio/common';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import Type from 'typebox';
 import type { Static } from 'typebox';
-import type { HttpApp } from '../../platform/http/app.js';
-import { isLoopback } from '../../platform/http/local-host.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { encryptionCodec } from '../../platform/temporal/encryption.js';
-import { reasonOf } from '../../util/reason-of.js';
-import type { RouteContext } from './context.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { isLoopback } from '../../platform/http/local-host.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { encryptionCodec } from '../../platform/temporal/encryption.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { RouteContext } from './context.ts';
 
 /** Temporal's own limit for a message. */
 const MAX_BODY_BYTES = 4 * 1_024 * 1_024;

@@ -1,13 +1,13 @@
 import { Type } from 'typebox';
-import type { Service } from '../../platform/config.js';
-import { callService } from '../../platform/downstream/client.js';
-import type { ServiceCall } from '../../platform/downstream/client.js';
-import { unavailable } from '../../platform/http/app.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { NoQuery } from '../schemas/common.js';
-import type { RouteContext } from './context.js';
+import type { Service } from '../../platform/config.ts';
+import { callService } from '../../platform/downstream/client.ts';
+import type { ServiceCall } from '../../platform/downstream/client.ts';
+import { unavailable } from '../../platform/http/app.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { NoQuery } from '../schemas/common.ts';
+import type { RouteContext } from './context.ts';
 
 /** A page that waits longer for a ledger looks broken. */
 const CALL_TIMEOUT_MS = 5_000;

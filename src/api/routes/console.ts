@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { isDemo } from '../../platform/downstream/charges.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { NoQuery } from '../schemas/common.js';
-import type { RouteContext } from './context.js';
+import { isDemo } from '../../platform/downstream/charges.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { NoQuery } from '../schemas/common.ts';
+import type { RouteContext } from './context.ts';
 
 /** Where `npm run build` puts the page. The relative path works from both `src` and `dist`. */
 const FOLDER = new URL('../../../dist/desk/', import.meta.url);

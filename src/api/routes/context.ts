@@ -1,21 +1,21 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { bindOrders } from '../../orders/bind-orders.js';
-import { bindRefunds } from '../../orders/bind-refunds.js';
-import { bindMirror } from '../../orders/mirror/bind-mirror.js';
-import { createOrderReader } from '../../orders/store/orders.js';
-import { createRefundStore } from '../../orders/store/refunds.js';
-import { createClientStore } from '../../platform/client-store.js';
-import { limitsOf } from '../../platform/config.js';
-import type { Config } from '../../platform/config.js';
-import type { MetricsSource } from '../../platform/metrics/route.js';
-import type { OutcomeFeed } from '../../saga/postgres/index.js';
-import { createAuthentication } from '../hooks/auth.js';
-import { publicAddresses } from '../hooks/public-url.js';
-import { createRateLimits } from '../hooks/rate-limits.js';
-import { createStoredTokens } from '../hooks/stored-tokens.js';
-import { createReadOrder } from '../orders/read-order.js';
+import { bindOrders } from '../../orders/bind-orders.ts';
+import { bindRefunds } from '../../orders/bind-refunds.ts';
+import { bindMirror } from '../../orders/mirror/bind-mirror.ts';
+import { createOrderReader } from '../../orders/store/orders.ts';
+import { createRefundStore } from '../../orders/store/refunds.ts';
+import { createClientStore } from '../../platform/client-store.ts';
+import { limitsOf } from '../../platform/config.ts';
+import type { Config } from '../../platform/config.ts';
+import type { MetricsSource } from '../../platform/metrics/route.ts';
+import type { OutcomeFeed } from '../../saga/postgres/index.ts';
+import { createAuthentication } from '../hooks/auth.ts';
+import { publicAddresses } from '../hooks/public-url.ts';
+import { createRateLimits } from '../hooks/rate-limits.ts';
+import { createStoredTokens } from '../hooks/stored-tokens.ts';
+import { createReadOrder } from '../orders/read-order.ts';
 
 export interface ApiDependencies {
   readonly config: Config;

@@ -1,25 +1,25 @@
 import type { Client } from '@temporalio/client';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { oneOf } from '../../orders/schema-parts.js';
-import { unavailable } from '../../platform/http/app.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { sendProblem } from '../../platform/http/problem.js';
-import { addStartupRoute } from '../../platform/http/startup-route.js';
+import { oneOf } from '../../orders/schema-parts.ts';
+import { unavailable } from '../../platform/http/app.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { sendProblem } from '../../platform/http/problem.ts';
+import { addStartupRoute } from '../../platform/http/startup-route.ts';
 import {
   checkDatabase,
   createStartupCheck,
   UnusableDatabase,
-} from '../../platform/postgres/startup.js';
-import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.js';
-import { missingSearchAttributes } from '../../platform/temporal/search-attributes.js';
-import { grpcErrorOf, withinTimeLimit } from '../../saga/internal/temporal.js';
-import { remembered } from '../../util/remembered.js';
-import { within } from '../../util/within.js';
-import { component } from '../openapi/components.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { Check } from '../schemas/documents.js';
-import type { RouteContext } from './context.js';
+} from '../../platform/postgres/startup.ts';
+import { noneIsCurrent, POLLER_AGE_MS, pollersOf } from '../../platform/temporal/pollers.ts';
+import { missingSearchAttributes } from '../../platform/temporal/search-attributes.ts';
+import { grpcErrorOf, withinTimeLimit } from '../../saga/internal/temporal.ts';
+import { remembered } from '../../util/remembered.ts';
+import { within } from '../../util/within.ts';
+import { component } from '../openapi/components.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { Check } from '../schemas/documents.ts';
+import type { RouteContext } from './context.ts';
 
 /** The checks run in parallel, because an orchestrator's probe times out after a few seconds. */
 const CHECK_TIMEOUT_MS = 2_000;

@@ -1,20 +1,20 @@
 import { Type } from 'typebox';
-import { stepsOf } from '../../orders/steps.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import type { SagaRow } from '../../saga/postgres/index.js';
+import { stepsOf } from '../../orders/steps.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
 import {
   hasCompensation,
   STEP_WITH_COMPENSATION,
   STEPS_WITH_COMPENSATION,
-} from '../../workflows/order-saga.js';
-import { rejectCardData } from '../hooks/reject-card-data.js';
-import { orderResponse } from '../openapi/responses.js';
-import { liftForRetry } from '../orders/hold-rules.js';
-import { compensationOf, notStuck, resolvePayment } from '../orders/payment-resolves.js';
-import { NO_MONEY, refusePaidOutside } from '../orders/resolve-rules.js';
-import { invalid } from '../problems.js';
-import { AcceptedRequest, stateOf } from '../schemas/accepted-request.js';
-import { closed, NoQuery, OrderParams } from '../schemas/common.js';
+} from '../../workflows/order-saga.ts';
+import { rejectCardData } from '../hooks/reject-card-data.ts';
+import { orderResponse } from '../openapi/responses.ts';
+import { liftForRetry } from '../orders/hold-rules.ts';
+import { compensationOf, notStuck, resolvePayment } from '../orders/payment-resolves.ts';
+import { NO_MONEY, refusePaidOutside } from '../orders/resolve-rules.ts';
+import { invalid } from '../problems.ts';
+import { AcceptedRequest, stateOf } from '../schemas/accepted-request.ts';
+import { closed, NoQuery, OrderParams } from '../schemas/common.ts';
 import {
   ACTION_PROBLEMS,
   ACTION_STORED,
@@ -24,8 +24,8 @@ import {
   RESOLVE_FIELDS,
   RETRY_EXAMPLE,
   RETRY_FIELDS,
-} from '../schemas/operator-actions.js';
-import type { RouteContext } from './context.js';
+} from '../schemas/operator-actions.ts';
+import type { RouteContext } from './context.ts';
 
 const ActionBody = Type.Object(
   {

@@ -1,14 +1,14 @@
 import { Type } from 'typebox';
-import { createOrderChanges } from '../../orders/store/order-changes.js';
-import { limitsOf } from '../../platform/config.js';
-import { unavailable } from '../../platform/http/app.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { component } from '../openapi/components.js';
-import { REQUEST_HEADERS } from '../openapi/headers.js';
-import { createEventStreams, whenHalfOpen } from '../orders/event-streams.js';
-import { createOrderWatch } from '../orders/order-watch.js';
-import { closed, OrderParams } from '../schemas/common.js';
-import type { RouteContext } from './context.js';
+import { createOrderChanges } from '../../orders/store/order-changes.ts';
+import { limitsOf } from '../../platform/config.ts';
+import { unavailable } from '../../platform/http/app.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { component } from '../openapi/components.ts';
+import { REQUEST_HEADERS } from '../openapi/headers.ts';
+import { createEventStreams, whenHalfOpen } from '../orders/event-streams.ts';
+import { createOrderWatch } from '../orders/order-watch.ts';
+import { closed, OrderParams } from '../schemas/common.ts';
+import type { RouteContext } from './context.ts';
 
 /** `EventSource` cannot send a token. The libraries that replace it may send the last event's ID in the query. */
 const EventsQuery = Type.Object(

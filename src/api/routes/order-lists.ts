@@ -1,18 +1,18 @@
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
-import { documentOfRow } from '../../orders/documents.js';
-import { createOrderLists } from '../../orders/store/order-lists.js';
-import { limitsOf } from '../../platform/config.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { Authentication } from '../hooks/auth.js';
-import { component } from '../openapi/components.js';
-import { AFTER_READ, jsonResponse, linksTo } from '../openapi/responses.js';
-import { readCursor, writeCursor } from '../orders/list-cursor.js';
-import { nextCursor, OrderResponse } from '../schemas/documents.js';
-import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from '../schemas/list-query.js';
-import type { RouteContext } from './context.js';
+import { documentOfRow } from '../../orders/documents.ts';
+import { createOrderLists } from '../../orders/store/order-lists.ts';
+import { limitsOf } from '../../platform/config.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import type { Authentication } from '../hooks/auth.ts';
+import { component } from '../openapi/components.ts';
+import { AFTER_READ, jsonResponse, linksTo } from '../openapi/responses.ts';
+import { readCursor, writeCursor } from '../orders/list-cursor.ts';
+import { nextCursor, OrderResponse } from '../schemas/documents.ts';
+import { DEFAULT_PAGE_SIZE, ListQuery, periodOf } from '../schemas/list-query.ts';
+import type { RouteContext } from './context.ts';
 
 const OrderList = component(
   'OrderList',

@@ -1,15 +1,15 @@
 import { Type } from 'typebox';
-import { documentOfRow } from '../../orders/documents.js';
-import { createRedaction } from '../../orders/store/redaction.js';
-import { limitsOf } from '../../platform/config.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
-import { Problem } from '../../platform/http/problem.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { API_PROBLEMS } from '../problems.js';
-import { closed, NoQuery, OrderParams } from '../schemas/common.js';
-import { OrderResponse } from '../schemas/documents.js';
-import type { RouteContext } from './context.js';
+import { documentOfRow } from '../../orders/documents.ts';
+import { createRedaction } from '../../orders/store/redaction.ts';
+import { limitsOf } from '../../platform/config.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { API_PROBLEMS } from '../problems.ts';
+import { closed, NoQuery, OrderParams } from '../schemas/common.ts';
+import { OrderResponse } from '../schemas/documents.ts';
+import type { RouteContext } from './context.ts';
 
 /** `POST /orders/{orderId}/redact` */
 export function addOrderRedactionRoute(app: HttpApp, context: RouteContext): void {

@@ -1,13 +1,13 @@
 import { Type } from 'typebox';
-import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody } from '../../platform/http/no-body.js';
-import { isEngineUnavailable } from '../../saga/internal/temporal.js';
-import { SAGA_STATUSES } from '../../saga/model/index.js';
-import { component } from '../openapi/components.js';
-import { orderResponse } from '../openapi/responses.js';
-import { NoQuery, OrderParams } from '../schemas/common.js';
-import type { RouteContext } from './context.js';
+import { oneOf, orderId, sagaId } from '../../orders/schema-parts.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { allowEmptyBody } from '../../platform/http/no-body.ts';
+import { isEngineUnavailable } from '../../saga/internal/temporal.ts';
+import { SAGA_STATUSES } from '../../saga/model/index.ts';
+import { component } from '../openapi/components.ts';
+import { orderResponse } from '../openapi/responses.ts';
+import { NoQuery, OrderParams } from '../schemas/common.ts';
+import type { RouteContext } from './context.ts';
 
 const WokenOrder = component(
   'WokenOrder',

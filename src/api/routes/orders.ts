@@ -1,26 +1,26 @@
 import { Type } from 'typebox';
-import type { Order } from '../../domain/order.js';
-import { NextActionSchema } from '../../orders/document-schemas.js';
-import { documentOfRow } from '../../orders/documents.js';
-import { OUTCOME_PROBLEMS } from '../../orders/responses.js';
-import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.js';
-import { isPaymentPending } from '../../orders/steps.js';
-import { PRIVATE_FIELDS } from '../../orders/store/order-rows.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { readIdempotencyKey } from '../../platform/http/idempotency-key.js';
-import { rejectCardData } from '../hooks/reject-card-data.js';
-import { component } from '../openapi/components.js';
-import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.js';
-import { createDefaultsCheck } from '../orders/order-defaults.js';
-import { orderOf } from '../orders/order-input.js';
-import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.js';
-import type { OrderRules } from '../orders/order-limits.js';
-import { invalid } from '../problems.js';
-import { NoQuery, OrderParams } from '../schemas/common.js';
-import { OrderResponse } from '../schemas/documents.js';
-import { isShopId, requireDistinctSkus } from '../schemas/items.js';
-import { placeOrderBody, PlaceOrderBody } from '../schemas/place-order.js';
-import type { RouteContext } from './context.js';
+import type { Order } from '../../domain/order.ts';
+import { NextActionSchema } from '../../orders/document-schemas.ts';
+import { documentOfRow } from '../../orders/documents.ts';
+import { OUTCOME_PROBLEMS } from '../../orders/responses.ts';
+import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.ts';
+import { isPaymentPending } from '../../orders/steps.ts';
+import { PRIVATE_FIELDS } from '../../orders/store/order-rows.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { readIdempotencyKey } from '../../platform/http/idempotency-key.ts';
+import { rejectCardData } from '../hooks/reject-card-data.ts';
+import { component } from '../openapi/components.ts';
+import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.ts';
+import { createDefaultsCheck } from '../orders/order-defaults.ts';
+import { orderOf } from '../orders/order-input.ts';
+import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.ts';
+import type { OrderRules } from '../orders/order-limits.ts';
+import { invalid } from '../problems.ts';
+import { NoQuery, OrderParams } from '../schemas/common.ts';
+import { OrderResponse } from '../schemas/documents.ts';
+import { isShopId, requireDistinctSkus } from '../schemas/items.ts';
+import { placeOrderBody, PlaceOrderBody } from '../schemas/place-order.ts';
+import type { RouteContext } from './context.ts';
 
 // 201 and 202 share a schema, because many generated clients read every success into one type.
 const PlacedOrder = component(

@@ -1,17 +1,17 @@
 /** The routes that payment providers call. A notification only leads to a fresh read, so none can do harm. */
 import type { FastifyInstance } from 'fastify';
 import { Type } from 'typebox';
-import { isOrderId } from '../../domain/order-id.js';
-import { isPastPayment } from '../../orders/steps.js';
-import { isPermanentFailure, orderIdOfObject } from '../../platform/downstream/charges.js';
-import type { Body } from '../../platform/downstream/response.js';
-import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { createTokenCheck, unauthorized } from '../../platform/http/bearer-token.js';
-import { Problem } from '../../platform/http/problem.js';
-import { API_PROBLEMS } from '../problems.js';
-import type { RouteContext } from './context.js';
-import { createEventReader } from './stripe-signature.js';
+import { isOrderId } from '../../domain/order-id.ts';
+import { isPastPayment } from '../../orders/steps.ts';
+import { isPermanentFailure, orderIdOfObject } from '../../platform/downstream/charges.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import { RETRY_AFTER_SECONDS } from '../../platform/http/app.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { createTokenCheck, unauthorized } from '../../platform/http/bearer-token.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { API_PROBLEMS } from '../problems.ts';
+import type { RouteContext } from './context.ts';
+import { createEventReader } from './stripe-signature.ts';
 
 /** Only requests without a valid token or signature are limited, because a provider sends from few addresses. */
 const POLICY = { access: 'custom', limitBy: 'custom' } as const;

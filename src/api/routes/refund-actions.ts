@@ -1,17 +1,17 @@
 import { Type } from 'typebox';
-import { isDashboardRefund, providerRefundsOf } from '../../domain/money-facts.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { retryTerms } from '../../orders/store/refund-rows.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { targetOf } from '../../saga/internal/index.js';
-import { refundSaga } from '../../workflows/refund-saga.js';
-import { rejectCardData } from '../hooks/reject-card-data.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { liftForRetry } from '../orders/hold-rules.js';
-import { notStuck, resolveRefund, rowsOf } from '../orders/refund-resolves.js';
-import { invalid } from '../problems.js';
-import { closed, NoQuery, optional, text } from '../schemas/common.js';
-import { RefundResponse } from '../schemas/documents.js';
+import { isDashboardRefund, providerRefundsOf } from '../../domain/money-facts.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { retryTerms } from '../../orders/store/refund-rows.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { targetOf } from '../../saga/internal/index.ts';
+import { refundSaga } from '../../workflows/refund-saga.ts';
+import { rejectCardData } from '../hooks/reject-card-data.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { liftForRetry } from '../orders/hold-rules.ts';
+import { notStuck, resolveRefund, rowsOf } from '../orders/refund-resolves.ts';
+import { invalid } from '../problems.ts';
+import { closed, NoQuery, optional, text } from '../schemas/common.ts';
+import { RefundResponse } from '../schemas/documents.ts';
 import {
   ACTION_PROBLEMS,
   ACTION_STORED,
@@ -21,9 +21,9 @@ import {
   RESOLVE_FIELDS,
   RETRY_EXAMPLE,
   RETRY_FIELDS,
-} from '../schemas/operator-actions.js';
-import type { RouteContext } from './context.js';
-import { readRefund, RefundParams } from './refund-reads.js';
+} from '../schemas/operator-actions.ts';
+import type { RouteContext } from './context.ts';
+import { readRefund, RefundParams } from './refund-reads.ts';
 
 const ActionBody = Type.Object(
   {

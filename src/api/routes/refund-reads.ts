@@ -1,18 +1,18 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import type { RefundDocument } from '../../orders/documents.js';
-import { documentOfRefund, refundDocuments } from '../../orders/refund-documents.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { createWaiting, readPreference } from '../../saga/internal/index.js';
-import { component } from '../openapi/components.js';
-import { REQUEST_HEADERS } from '../openapi/headers.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { NoQuery, OrderParams } from '../schemas/common.js';
-import { RefundResponse } from '../schemas/documents.js';
-import type { RouteContext } from './context.js';
+import type { RefundDocument } from '../../orders/documents.ts';
+import { documentOfRefund, refundDocuments } from '../../orders/refund-documents.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { createWaiting, readPreference } from '../../saga/internal/index.ts';
+import { component } from '../openapi/components.ts';
+import { REQUEST_HEADERS } from '../openapi/headers.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { NoQuery, OrderParams } from '../schemas/common.ts';
+import { RefundResponse } from '../schemas/documents.ts';
+import type { RouteContext } from './context.ts';
 
 export const RefundParams = Type.Object({ orderId: Type.String(), refundId: Type.String() });
 

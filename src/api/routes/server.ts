@@ -1,11 +1,11 @@
-import type { HttpApp } from '../../platform/http/app.js';
-import { addProblemRoutes } from '../../platform/http/problem-routes.js';
-import { addMetricsRoute } from '../../platform/metrics/route.js';
-import { createOpenOrderMetrics } from '../orders/open-order-metrics.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { ALL_PROBLEMS } from '../problems.js';
-import { ProblemTypeResponse } from '../schemas/documents.js';
-import type { RouteContext } from './context.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { addProblemRoutes } from '../../platform/http/problem-routes.ts';
+import { addMetricsRoute } from '../../platform/metrics/route.ts';
+import { createOpenOrderMetrics } from '../orders/open-order-metrics.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { ALL_PROBLEMS } from '../problems.ts';
+import { ProblemTypeResponse } from '../schemas/documents.ts';
+import type { RouteContext } from './context.ts';
 
 /** `GET /metrics` and `GET /problems/{slug}`. Their handlers are in `platform`, because other servers use them too. */
 export function addServerRoutes(app: HttpApp, { config, reader, metrics }: RouteContext): void {

@@ -1,5 +1,5 @@
 import type { FastifyRequest } from 'fastify';
-import type { Body } from '../../platform/downstream/response.js';
+import type { Body } from '../../platform/downstream/response.ts';
 
 /** Anyone can send a wrong signature, and could otherwise fill the log. */
 const WARNING_INTERVAL_MS = 60_000;

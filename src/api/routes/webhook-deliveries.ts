@@ -1,16 +1,16 @@
 import type { FastifyRequest } from 'fastify';
-import { limitsOf } from '../../platform/config.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
-import { parseMoment } from '../../util/moment.js';
-import { createDeliveries } from '../../webhooks/deliveries.js';
-import { createEndpoints } from '../../webhooks/endpoints.js';
-import { renderBody } from '../../webhooks/event-body.js';
-import { queryOf } from '../../webhooks/queue.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { invalid } from '../problems.js';
-import { NoQuery, OrderParams } from '../schemas/common.js';
-import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.js';
+import { limitsOf } from '../../platform/config.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.ts';
+import { parseMoment } from '../../util/moment.ts';
+import { createDeliveries } from '../../webhooks/deliveries.ts';
+import { createEndpoints } from '../../webhooks/endpoints.ts';
+import { renderBody } from '../../webhooks/event-body.ts';
+import { queryOf } from '../../webhooks/queue.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { invalid } from '../problems.ts';
+import { NoQuery, OrderParams } from '../schemas/common.ts';
+import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.ts';
 import {
   DeliveriesQuery,
   DeliveryParams,
@@ -23,9 +23,9 @@ import {
   WebhookDeliveryPage,
   WebhookDeliveryWithPayload,
   WebhookRecovery,
-} from '../schemas/webhooks.js';
-import type { RouteContext } from './context.js';
-import { asId, ENDPOINT, found } from './webhooks.js';
+} from '../schemas/webhooks.ts';
+import type { RouteContext } from './context.ts';
+import { asId, ENDPOINT, found } from './webhooks.ts';
 
 const OF_ORDER = '/orders/:orderId/deliveries';
 

@@ -1,14 +1,14 @@
-import type { HttpApp } from '../../platform/http/app.js';
-import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { MASK, targetOf } from '../../webhooks/credentials.js';
-import type { Target } from '../../webhooks/credentials.js';
-import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.js';
-import { targetError } from '../../webhooks/targets.js';
-import { jsonResponse } from '../openapi/responses.js';
-import { invalid } from '../problems.js';
-import { NoQuery } from '../schemas/common.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { MASK, targetOf } from '../../webhooks/credentials.ts';
+import type { Target } from '../../webhooks/credentials.ts';
+import { createEndpoints, EVENT_TYPES, MAX_ENDPOINTS } from '../../webhooks/endpoints.ts';
+import { targetError } from '../../webhooks/targets.ts';
+import { jsonResponse } from '../openapi/responses.ts';
+import { invalid } from '../problems.ts';
+import { NoQuery } from '../schemas/common.ts';
 import {
   EndpointBody,
   EndpointChangeBody,
@@ -17,8 +17,8 @@ import {
   WebhookEndpoint,
   WebhookEndpointList,
   WebhookEndpointWithSecret,
-} from '../schemas/webhooks.js';
-import type { RouteContext } from './context.js';
+} from '../schemas/webhooks.ts';
+import type { RouteContext } from './context.ts';
 
 export const ENDPOINT = '/webhook-endpoints/:endpointId';
 

@@ -1,9 +1,9 @@
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { Warning } from '../../orders/document-schemas.js';
-import { oneOf, orderId, sagaId } from '../../orders/schema-parts.js';
-import type { SagaRow } from '../../saga/postgres/index.js';
-import { component } from '../openapi/components.js';
+import { Warning } from '../../orders/document-schemas.ts';
+import { oneOf, orderId, sagaId } from '../../orders/schema-parts.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
+import { component } from '../openapi/components.ts';
 
 export const AcceptedRequest = component(
   'AcceptedRequest',

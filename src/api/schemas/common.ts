@@ -1,7 +1,7 @@
 /** The building blocks of the request schemas. */
 import { Type } from 'typebox';
 import type { Static, TSchema, TStringOptions } from 'typebox';
-import { ORDER_LIMITS } from '../../domain/limits.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
 
 /** An unknown field is rejected and never dropped, because it may matter to the sender. */
 export const closed = { additionalProperties: false };

@@ -1,9 +1,9 @@
 /** The response schemas that several route files share. */
 import { Type } from 'typebox';
-import { OrderSchema, RefundSchema, REJECTION_FIELDS } from '../../orders/document-schemas.js';
-import { oneOf, orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.js';
-import { SAGA_STATUSES } from '../../saga/model/index.js';
-import { component } from '../openapi/components.js';
+import { OrderSchema, RefundSchema, REJECTION_FIELDS } from '../../orders/document-schemas.ts';
+import { oneOf, orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.ts';
+import { SAGA_STATUSES } from '../../saga/model/index.ts';
+import { component } from '../openapi/components.ts';
 
 export const OrderResponse = component('Order', OrderSchema);
 export const RefundResponse = component('Refund', RefundSchema);

@@ -1,11 +1,11 @@
 /** The units that an order or a return names. */
 import { Type } from 'typebox';
 import type { TArrayOptions } from 'typebox';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import type { OrderItem } from '../../domain/order.js';
-import type { JsonPath } from '../hooks/card-data.js';
-import { invalid } from '../problems.js';
-import { closed, optional, text } from './common.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import type { OrderItem } from '../../domain/order.ts';
+import type { JsonPath } from '../hooks/card-data.ts';
+import { invalid } from '../problems.ts';
+import { closed, optional, text } from './common.ts';
 
 export const itemList = (options: TArrayOptions) =>
   optional(

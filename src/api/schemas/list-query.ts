@@ -1,15 +1,15 @@
 /** The query of `GET /orders`. */
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import type { ListFilter } from '../../orders/store/order-lists.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { SAGA_STATUSES } from '../../saga/model/index.js';
-import type { SagaStatus } from '../../saga/model/index.js';
-import { MOMENT_PATTERN, parseMoment } from '../../util/moment.js';
-import type { Period } from '../../util/moment.js';
-import { CURSOR_PATTERN } from '../orders/list-cursor.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import type { ListFilter } from '../../orders/store/order-lists.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { SAGA_STATUSES } from '../../saga/model/index.ts';
+import type { SagaStatus } from '../../saga/model/index.ts';
+import { MOMENT_PATTERN, parseMoment } from '../../util/moment.ts';
+import type { Period } from '../../util/moment.ts';
+import { CURSOR_PATTERN } from '../orders/list-cursor.ts';
 
 export const DEFAULT_PAGE_SIZE = 20;
 

@@ -1,7 +1,7 @@
 /** What the routes that retry or resolve a stuck call have in common. */
 import { Type } from 'typebox';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { closed, optional, text, Who } from './common.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { closed, optional, text, Who } from './common.ts';
 
 export const OperatorBody = Type.Object(
   {

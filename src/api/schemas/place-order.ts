@@ -1,9 +1,9 @@
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { CURRENCIES } from '../../domain/currencies.js';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
-import { closed, NO_NUL, optional, optionalText, text } from './common.js';
-import { itemList } from './items.js';
+import { CURRENCIES } from '../../domain/currencies.ts';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
+import { closed, NO_NUL, optional, optionalText, text } from './common.ts';
+import { itemList } from './items.ts';
 
 export const DEFAULT_CURRENCY = 'JPY';
 export const DEFAULT_ITEMS = [{ sku: 'DEFAULT', quantity: 1 }];

@@ -1,7 +1,7 @@
 import { Type } from 'typebox';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
-import { closed, optional, optionalText, Who } from './common.js';
-import { itemList } from './items.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
+import { closed, optional, optionalText, Who } from './common.ts';
+import { itemList } from './items.ts';
 
 export const RefundBody = Type.Object(
   {

@@ -1,14 +1,14 @@
 import { Type } from 'typebox';
-import { orNull } from '../../orders/schema-parts.js';
-import { MOMENT_PATTERN } from '../../util/moment.js';
-import { DELIVERY_STATUSES } from '../../webhooks/deliveries.js';
-import { EVENT_TYPES } from '../../webhooks/endpoints.js';
-import type { EventType } from '../../webhooks/endpoints.js';
-import { component } from '../openapi/components.js';
-import { EXAMPLE_ENDPOINT_URL } from '../openapi/response-examples.js';
-import { closed, optional } from './common.js';
-import { nextCursor } from './documents.js';
-import { DEFAULT_PAGE_SIZE } from './list-query.js';
+import { orNull } from '../../orders/schema-parts.ts';
+import { MOMENT_PATTERN } from '../../util/moment.ts';
+import { DELIVERY_STATUSES } from '../../webhooks/deliveries.ts';
+import { EVENT_TYPES } from '../../webhooks/endpoints.ts';
+import type { EventType } from '../../webhooks/endpoints.ts';
+import { component } from '../openapi/components.ts';
+import { EXAMPLE_ENDPOINT_URL } from '../openapi/response-examples.ts';
+import { closed, optional } from './common.ts';
+import { nextCursor } from './documents.ts';
+import { DEFAULT_PAGE_SIZE } from './list-query.ts';
 
 const url = Type.String({
   minLength: 1,

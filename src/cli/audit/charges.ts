@@ -1,11 +1,11 @@
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { chargeEvidenceOf, chargePath } from '../evidence/charge.js';
-import type { ChargeEvidence } from '../evidence/evidence.js';
-import { parsedFrom } from '../read-from.js';
-import { DEFAULT_RATE } from './options.js';
-import { FailedRead } from './retrying-reader.js';
-import type { Read } from './retrying-reader.js';
-import { listPayments } from './payments.js';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { chargeEvidenceOf, chargePath } from '../evidence/charge.ts';
+import type { ChargeEvidence } from '../evidence/evidence.ts';
+import { parsedFrom } from '../read-from.ts';
+import { DEFAULT_RATE } from './options.ts';
+import { FailedRead } from './retrying-reader.ts';
+import type { Read } from './retrying-reader.ts';
+import { listPayments } from './payments.ts';
 
 /**
  * @returns evidence with an `error` if only this payment cannot be read.

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
-import { integer } from '../arguments.js';
-import { withJson } from '../command.js';
-import type { Run } from '../command.js';
-import { EXIT_CODES_HELP } from '../exit-codes.js';
-import { DEFAULT_RATE } from './options.js';
-import type { AuditOptions } from './options.js';
-import { dayOrTime, timeZone } from './period.js';
+import { integer } from '../arguments.ts';
+import { withJson } from '../command.ts';
+import type { Run } from '../command.ts';
+import { EXIT_CODES_HELP } from '../exit-codes.ts';
+import { DEFAULT_RATE } from './options.ts';
+import type { AuditOptions } from './options.ts';
+import { dayOrTime, timeZone } from './period.ts';
 
 const HELP = `
 Compares each order that was placed, refunded, disputed or resolved in the period with both services and the
@@ -42,6 +42,6 @@ export function addAuditCommand(program: Command, run: Run): void {
     )
     .addHelpText('after', HELP)
     .action((options: AuditOptions) =>
-      run(options, async (context) => (await import('./audit.js')).audit(context, options)),
+      run(options, async (context) => (await import('./audit.ts')).audit(context, options)),
     );
 }

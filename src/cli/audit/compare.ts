@@ -1,27 +1,27 @@
 /** Runs `explain`'s comparison on a page of orders. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { formatMoney } from '../../domain/money.js';
-import { amountsOfView } from '../../domain/provider-amounts.js';
-import { detailsOf } from '../../orders/steps.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../evidence/contradictions.js';
-import { amountsOfLedger, ledgerOf, totalOf } from '../evidence/evidence.js';
+import { formatMoney } from '../../domain/money.ts';
+import { amountsOfView } from '../../domain/provider-amounts.ts';
+import { detailsOf } from '../../orders/steps.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../evidence/contradictions.ts';
+import { amountsOfLedger, ledgerOf, totalOf } from '../evidence/evidence.ts';
 import type {
   BundledStep,
   ChargeEvidence,
   Evidence,
   ServiceEvidence,
-} from '../evidence/evidence.js';
-import { parsedFrom } from '../read-from.js';
-import type { ReadCharge } from './charges.js';
-import { findingFor } from './finding.js';
-import type { Finding } from './finding.js';
-import type { AuditedOrders } from './orders.js';
-import type { Read } from './retrying-reader.js';
-import { amountsOfListed } from './payments.js';
-import type { Payment } from './payments.js';
-import { unpaidResolves } from './unpaid-resolves.js';
+} from '../evidence/evidence.ts';
+import { parsedFrom } from '../read-from.ts';
+import type { ReadCharge } from './charges.ts';
+import { findingFor } from './finding.ts';
+import type { Finding } from './finding.ts';
+import type { AuditedOrders } from './orders.ts';
+import type { Read } from './retrying-reader.ts';
+import { amountsOfListed } from './payments.ts';
+import type { Payment } from './payments.ts';
+import { unpaidResolves } from './unpaid-resolves.ts';
 
 /** Leaves most of a service's 20 database connections to checkout. */
 const CONCURRENCY = 6;

@@ -1,10 +1,10 @@
 import { open } from 'node:fs/promises';
 import { stringify } from 'csv-stringify/sync';
-import { netOf } from '../../domain/provider-amounts.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { usageError } from '../exit-codes.js';
-import { escapeFormulas } from '../formulas.js';
-import type { Finding } from './finding.js';
+import { netOf } from '../../domain/provider-amounts.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { usageError } from '../exit-codes.ts';
+import { escapeFormulas } from '../formulas.ts';
+import type { Finding } from './finding.ts';
 
 type Cell = string | number | null | undefined;
 

@@ -1,5 +1,5 @@
-import type { Amounts } from '../../domain/provider-amounts.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
+import type { Amounts } from '../../domain/provider-amounts.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
 
 /** The audit's result for one order, or for a payment that belongs to none. */
 export interface Finding extends Amounts {

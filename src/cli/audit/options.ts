@@ -1,4 +1,4 @@
-import type { Period } from './period.js';
+import type { Period } from './period.ts';
 
 export interface AuditOptions {
   readonly from?: Period;

@@ -1,15 +1,15 @@
 /** Follows the change feed from where the workers are, so that the choice of orders does not depend on the mirror under audit. */
 import { isDeepStrictEqual } from 'node:util';
-import { isOrderId } from '../../domain/order-id.js';
-import type { PaymentView } from '../../domain/payment-contract.js';
-import { sameIn } from '../../domain/resolve-covers.js';
-import type { PeriodFilter } from '../../orders/store/order-periods.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { changesOf } from '../../platform/downstream/charges.js';
-import { parsedFrom } from '../read-from.js';
-import type { ReadCharge } from './charges.js';
-import type { AuditedOrders } from './orders.js';
-import type { Read } from './retrying-reader.js';
+import { isOrderId } from '../../domain/order-id.ts';
+import type { PaymentView } from '../../domain/payment-contract.ts';
+import { sameIn } from '../../domain/resolve-covers.ts';
+import type { PeriodFilter } from '../../orders/store/order-periods.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { changesOf } from '../../platform/downstream/charges.ts';
+import { parsedFrom } from '../read-from.ts';
+import type { ReadCharge } from './charges.ts';
+import type { AuditedOrders } from './orders.ts';
+import type { Read } from './retrying-reader.ts';
 
 /** @returns the earlier orders that do not know yet of a refund or a dispute in the period. */
 export async function ordersBehindFeed(

@@ -1,15 +1,15 @@
 /** Reads the orders of an audit, a page at a time. */
 import type pg from 'pg';
-import { createOrderLists } from '../../orders/store/order-lists.js';
-import type { ListPosition, OrderPage } from '../../orders/store/order-lists.js';
-import { createOrderPeriods } from '../../orders/store/order-periods.js';
-import type { FeedPosition, PeriodFilter } from '../../orders/store/order-periods.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
-import { createRefundStore } from '../../orders/store/refunds.js';
-import type { Limits } from '../../saga/model/index.js';
-import { readFrom } from '../read-from.js';
-import type { Period } from './period.js';
+import { createOrderLists } from '../../orders/store/order-lists.ts';
+import type { ListPosition, OrderPage } from '../../orders/store/order-lists.ts';
+import { createOrderPeriods } from '../../orders/store/order-periods.ts';
+import type { FeedPosition, PeriodFilter } from '../../orders/store/order-periods.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import { createRefundStore } from '../../orders/store/refunds.ts';
+import type { Limits } from '../../saga/model/index.ts';
+import { readFrom } from '../read-from.ts';
+import type { Period } from './period.ts';
 
 /** Bounds the memory. Each page also starts a new list of the provider's payments, so it is several times their 100. */
 const PAGE_SIZE = 500;

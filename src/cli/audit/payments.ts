@@ -1,17 +1,17 @@
 /** The provider's payments of a period. One call lists a hundred, where a read of one charge costs two calls. */
 import type { Static } from 'typebox';
 import { Compile } from 'typebox/compile';
-import { amountDisputed } from '../../domain/dispute.js';
-import { formatMoney } from '../../domain/money.js';
-import { TotalsPageSchema } from '../../domain/payment-contract.js';
-import type { TotalsSchema } from '../../domain/payment-contract.js';
-import { netOf } from '../../domain/provider-amounts.js';
-import type { Amounts } from '../../domain/provider-amounts.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { unreadable } from '../read-from.js';
-import type { Finding } from './finding.js';
-import type { Read } from './retrying-reader.js';
-import type { Period } from './period.js';
+import { amountDisputed } from '../../domain/dispute.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { TotalsPageSchema } from '../../domain/payment-contract.ts';
+import type { TotalsSchema } from '../../domain/payment-contract.ts';
+import { netOf } from '../../domain/provider-amounts.ts';
+import type { Amounts } from '../../domain/provider-amounts.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { unreadable } from '../read-from.ts';
+import type { Finding } from './finding.ts';
+import type { Read } from './retrying-reader.ts';
+import type { Period } from './period.ts';
 
 export type Payment = Static<typeof TotalsSchema>;
 

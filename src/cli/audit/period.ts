@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
-import { MOMENT_PATTERN, parseMoment } from '../../util/moment.js';
-import type { Period } from '../../util/moment.js';
-import { usageError } from '../exit-codes.js';
+import { MOMENT_PATTERN, parseMoment } from '../../util/moment.ts';
+import type { Period } from '../../util/moment.ts';
+import { usageError } from '../exit-codes.ts';
 
 const DAY_MS = 86_400_000;
 

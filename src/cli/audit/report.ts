@@ -1,10 +1,10 @@
-import { formatMoney } from '../../domain/money.js';
-import { netOf } from '../../domain/provider-amounts.js';
-import type { CommandFailure } from '../exit-codes.js';
-import { plain, table } from '../terminal.js';
-import type { Terminal } from '../terminal.js';
-import type { Finding } from './finding.js';
-import type { PeriodFilter } from '../../orders/store/order-periods.js';
+import { formatMoney } from '../../domain/money.ts';
+import { netOf } from '../../domain/provider-amounts.ts';
+import type { CommandFailure } from '../exit-codes.ts';
+import { plain, table } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import type { Finding } from './finding.ts';
+import type { PeriodFilter } from '../../orders/store/order-periods.ts';
 
 const SUMS = ['charged', 'refunded', 'disputed', 'net'] as const;
 

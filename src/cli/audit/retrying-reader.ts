@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callService } from '../../platform/downstream/client.js';
-import { summaryOf } from '../../platform/downstream/meaning.js';
-import type { Service } from '../../platform/downstream/service.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { CommandFailure } from '../exit-codes.js';
-import { unreadable } from '../read-from.js';
+import { callService } from '../../platform/downstream/client.ts';
+import { summaryOf } from '../../platform/downstream/meaning.ts';
+import type { Service } from '../../platform/downstream/service.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { CommandFailure } from '../exit-codes.ts';
+import { unreadable } from '../read-from.ts';
 
 /** The payment service paces its own reads, so one page of the provider's payments can take a minute. */
 const CALL_TIMEOUT_MS = 90_000;

@@ -1,15 +1,15 @@
 /** Finds the orders whose charge the provider's own list does not bear out. The payment service may answer from its database. */
-import { isKnownCharged } from '../../domain/money-statement.js';
-import { paymentStepOf } from '../../domain/money-facts.js';
-import { mintedAtMs } from '../../domain/order-id.js';
-import { detailsOf } from '../../orders/steps.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import type { Period } from '../../util/moment.js';
-import { findingFor } from './finding.js';
-import type { Finding } from './finding.js';
-import type { Read } from './retrying-reader.js';
-import { amountsOfListed, listPayments } from './payments.js';
-import type { Payment } from './payments.js';
+import { isKnownCharged } from '../../domain/money-statement.ts';
+import { paymentStepOf } from '../../domain/money-facts.ts';
+import { mintedAtMs } from '../../domain/order-id.ts';
+import { detailsOf } from '../../orders/steps.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { Period } from '../../util/moment.ts';
+import { findingFor } from './finding.ts';
+import type { Finding } from './finding.ts';
+import type { Read } from './retrying-reader.ts';
+import { amountsOfListed, listPayments } from './payments.ts';
+import type { Payment } from './payments.ts';
 
 /** The provider's clock may differ from ours. The wider search is made only for a payment that is still missing. */
 const MARGINS_MS = [2_000, 600_000];

@@ -1,9 +1,9 @@
-import { formatMoney } from '../../domain/money.js';
-import type { Amounts } from '../../domain/provider-amounts.js';
-import { unpaidResolvesOf, wasDisputed } from '../../domain/unpaid-resolves.js';
-import { toOwnRefund } from '../../orders/store/refund-rows.js';
-import type { Evidence } from '../evidence/evidence.js';
-import { ASK, currentRecord } from '../evidence/return-contradictions.js';
+import { formatMoney } from '../../domain/money.ts';
+import type { Amounts } from '../../domain/provider-amounts.ts';
+import { unpaidResolvesOf, wasDisputed } from '../../domain/unpaid-resolves.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { Evidence } from '../evidence/evidence.ts';
+import { ASK, currentRecord } from '../evidence/return-contradictions.ts';
 
 /** Describes the resolves through the provider that nobody has paid there. */
 export function unpaidResolves(evidence: Evidence, atProvider: Amounts): string[] {

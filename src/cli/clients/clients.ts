@@ -1,18 +1,18 @@
 import type pg from 'pg';
-import { findStack } from '../../launcher/stack-file.js';
-import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/client-store.js';
-import type { Client, ClientToken } from '../../platform/client-store.js';
-import type { Config } from '../../platform/config.js';
-import { commandPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.js';
-import { digestOfToken, mintToken } from '../../platform/tokens.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { standaloneConfig } from '../command.js';
-import type { Context } from '../command.js';
-import { CommandFailure, EXIT } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { table } from '../terminal.js';
-import type { Terminal } from '../terminal.js';
-import { USES } from '../used-settings.js';
+import { findStack } from '../../launcher/stack-file.ts';
+import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/client-store.ts';
+import type { Client, ClientToken } from '../../platform/client-store.ts';
+import type { Config } from '../../platform/config.ts';
+import { commandPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.ts';
+import { digestOfToken, mintToken } from '../../platform/tokens.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { standaloneConfig } from '../command.ts';
+import type { Context } from '../command.ts';
+import { CommandFailure, EXIT } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { table } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { USES } from '../used-settings.ts';
 
 export type ClientsRequest =
   | { readonly name: 'list'; readonly all: boolean }

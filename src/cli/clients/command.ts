@@ -1,9 +1,9 @@
 import { Argument, InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import type { Client } from '../../platform/client-store.js';
-import { integer } from '../arguments.js';
-import type { Run } from '../command.js';
-import type { ClientsRequest } from './clients.js';
+import type { Client } from '../../platform/client-store.ts';
+import { integer } from '../arguments.ts';
+import type { Run } from '../command.ts';
+import type { ClientsRequest } from './clients.ts';
 
 interface Options {
   readonly json?: boolean;
@@ -78,7 +78,7 @@ export function addClientsCommand(program: Command, run: Run): void {
       const kind = options.operator === true ? 'operator' : 'tenant';
       const request = requestOf({ kind, name: command.args[0] ?? '' }, options);
       return run({ ...request, json: options.json === true }, async (context) =>
-        (await import('./clients.js')).clients(context, request),
+        (await import('./clients.ts')).clients(context, request),
       );
     });
   }

@@ -1,19 +1,19 @@
 /** The clauses of the services' optional capabilities. docs/downstream.md lists them. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { outcomeOf } from '../../platform/downstream/meaning.js';
-import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
-import type { PaymentCapability } from '../../platform/payment-config.js';
-import { changeChecks } from './change-checks.js';
-import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './checks.js';
-import type { Contract } from './contract.js';
-import { assertFields, assertOutcome, assertRejected, paymentCalls } from './payment-calls.js';
-import type { Calls } from './payment-calls.js';
-import { returnChecks } from './return-checks.js';
-import type { Capability } from './request.js';
-import { checksOn } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+import { outcomeOf } from '../../platform/downstream/meaning.ts';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.ts';
+import type { PaymentCapability } from '../../platform/payment-config.ts';
+import { changeChecks } from './change-checks.ts';
+import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './checks.ts';
+import type { Contract } from './contract.ts';
+import { assertFields, assertOutcome, assertRejected, paymentCalls } from './payment-calls.ts';
+import type { Calls } from './payment-calls.ts';
+import { returnChecks } from './return-checks.ts';
+import type { Capability } from './request.ts';
+import { checksOn } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 
 type ChecksOf = (
   service: ServiceUnderCheck,

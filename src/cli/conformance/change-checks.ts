@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Static, TSchema } from 'typebox';
 import { Value } from 'typebox/value';
-import { ChangesSchema, MoneySchema } from '../../domain/payment-contract.js';
-import { paymentViewOf } from '../../platform/downstream/charges.js';
-import type { PaymentCapability } from '../../platform/payment-config.js';
-import { assertFields, assertOutcome } from './payment-calls.js';
-import type { Calls } from './payment-calls.js';
-import { checksOn, textOf } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+import { ChangesSchema, MoneySchema } from '../../domain/payment-contract.ts';
+import { paymentViewOf } from '../../platform/downstream/charges.ts';
+import type { PaymentCapability } from '../../platform/payment-config.ts';
+import { assertFields, assertOutcome } from './payment-calls.ts';
+import type { Calls } from './payment-calls.ts';
+import { checksOn, textOf } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 
 const POLL_MS = 250;
 

@@ -5,13 +5,13 @@ import {
   isVoided,
   outcomeOf,
   rejectionOf,
-} from '../../platform/downstream/meaning.js';
-import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
-import type { Contract } from './contract.js';
-import { assertEntryMatches } from './ledger-entry.js';
-import { checksOn, newOrder, NO_LEDGER, textOf } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+} from '../../platform/downstream/meaning.ts';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.ts';
+import type { Contract } from './contract.ts';
+import { assertEntryMatches } from './ledger-entry.ts';
+import { checksOn, newOrder, NO_LEDGER, textOf } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 
 /** This many concurrent calls expose a race, and do not overload a remote service. */
 export const CONCURRENCY = 10;

@@ -1,10 +1,10 @@
 import { Argument, InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
-import type { Body } from '../../platform/downstream/response.js';
-import { seconds } from '../arguments.js';
-import { withJson } from '../command.js';
-import type { Run } from '../command.js';
-import type { ConformanceOptions } from './request.js';
+import type { Body } from '../../platform/downstream/response.ts';
+import { seconds } from '../arguments.ts';
+import { withJson } from '../command.ts';
+import type { Run } from '../command.ts';
+import type { ConformanceOptions } from './request.ts';
 
 const HELP = `
 Checks a service against each clause of the contract in docs/downstream.md. The check makes real calls for
@@ -101,7 +101,7 @@ export function addConformanceCommand(program: Command, run: Run): void {
       (service: ConformanceOptions['service'], flags: Omit<ConformanceOptions, 'service'>) => {
         const options = { ...flags, service };
         return run(options, async (context) =>
-          (await import('./conformance.js')).conformance(context, options),
+          (await import('./conformance.ts')).conformance(context, options),
         );
       },
     );

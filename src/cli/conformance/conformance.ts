@@ -1,13 +1,13 @@
-import { standaloneConfig } from '../command.js';
-import type { Context } from '../command.js';
-import { EXIT } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { USES } from '../used-settings.js';
-import { planChecks } from './plan.js';
-import { createReport } from './report.js';
-import { capabilitiesToCheck, isConfigured, requestOf, serviceToCheck } from './request.js';
-import type { ConformanceOptions } from './request.js';
-import { runChecks } from './run-checks.js';
+import { standaloneConfig } from '../command.ts';
+import type { Context } from '../command.ts';
+import { EXIT } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { USES } from '../used-settings.ts';
+import { planChecks } from './plan.ts';
+import { createReport } from './report.ts';
+import { capabilitiesToCheck, isConfigured, requestOf, serviceToCheck } from './request.ts';
+import type { ConformanceOptions } from './request.ts';
+import { runChecks } from './run-checks.ts';
 
 /** `conformance`: checks a service against the contract in docs/downstream.md. */
 export async function conformance(

@@ -1,6 +1,6 @@
-import type { OrderItem } from '../../domain/order.js';
-import type { Body } from '../../platform/downstream/response.js';
-import { trailingSlashOf } from '../../platform/downstream/shop-services.js';
+import type { OrderItem } from '../../domain/order.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import { trailingSlashOf } from '../../platform/downstream/shop-services.ts';
 
 /** Describes a service's step and compensation: the requests to send, and the responses to expect. */
 export interface Contract {

@@ -1,7 +1,7 @@
 /** The clauses of a service in ORDER_STEPS. Its step may wait or reject, so each expectation follows from its state. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Body } from '../../platform/downstream/response.js';
+import type { Body } from '../../platform/downstream/response.ts';
 import {
   assertSameFields,
   COMPENSATE_AFTER_MS,
@@ -11,19 +11,19 @@ import {
   RACES,
   requireOutcome,
   tombstoneCheck,
-} from './checks.js';
-import type { Contract } from './contract.js';
-import { checksOn, NO_LEDGER, untried } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+} from './checks.ts';
+import type { Contract } from './contract.ts';
+import { checksOn, NO_LEDGER, untried } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 import {
   assertState,
   detailsWarning,
   ORDER_VARIANTS,
   shopCalls,
   withoutRefusedBody,
-} from './shop-calls.js';
-import type { ShopResponse } from './shop-calls.js';
+} from './shop-calls.ts';
+import type { ShopResponse } from './shop-calls.ts';
 
 const NEEDS_ACCEPTANCE = 'not checked: it needs a --step-body that the service accepts';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Body } from '../../platform/downstream/response.js';
+import type { Body } from '../../platform/downstream/response.ts';
 
 /**
  * Compares a ledger entry's amounts with the request's, in each field that both have.

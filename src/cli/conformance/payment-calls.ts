@@ -1,11 +1,11 @@
 /** The calls and assertions that the checks of a payment service's capabilities share. */
 import assert from 'node:assert/strict';
-import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.js';
-import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
-import type { Contract } from './contract.js';
-import { NO_LEDGER, textOf } from './run-checks.js';
-import { assertConsistent } from './service.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+import { outcomeOf, rejectionOf } from '../../platform/downstream/meaning.ts';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.ts';
+import type { Contract } from './contract.ts';
+import { NO_LEDGER, textOf } from './run-checks.ts';
+import { assertConsistent } from './service.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 
 export type Calls = ReturnType<typeof paymentCalls>;
 

@@ -1,18 +1,18 @@
 /** Chooses the checks. It first tries what most of them need, so that one cause does not break every clause. */
-import { rejectionOf } from '../../platform/downstream/meaning.js';
-import type { ServiceResponse } from '../../platform/downstream/response.js';
-import type { Service } from '../../platform/downstream/service.js';
-import { usageError } from '../exit-codes.js';
-import { capabilityChecksOf } from './capability-checks.js';
-import { checksOf } from './checks.js';
-import { isShopService } from './contract.js';
-import { customChecks } from './custom-checks.js';
-import type { Capability, CheckRequest } from './request.js';
-import { checksOn, messageOf, newOrder, textOf, untried } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import { createCaller, send } from './service.js';
-import type { ServiceUnderCheck } from './service.js';
-import { verdictChecks } from './verdict-checks.js';
+import { rejectionOf } from '../../platform/downstream/meaning.ts';
+import type { ServiceResponse } from '../../platform/downstream/response.ts';
+import type { Service } from '../../platform/downstream/service.ts';
+import { usageError } from '../exit-codes.ts';
+import { capabilityChecksOf } from './capability-checks.ts';
+import { checksOf } from './checks.ts';
+import { isShopService } from './contract.ts';
+import { customChecks } from './custom-checks.ts';
+import type { Capability, CheckRequest } from './request.ts';
+import { checksOn, messageOf, newOrder, textOf, untried } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import { createCaller, send } from './service.ts';
+import type { ServiceUnderCheck } from './service.ts';
+import { verdictChecks } from './verdict-checks.ts';
 
 interface Trial {
   rejection?: ServiceResponse;

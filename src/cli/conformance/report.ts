@@ -1,5 +1,5 @@
-import { NO_LEDGER } from './run-checks.js';
-import type { Finding } from './run-checks.js';
+import { NO_LEDGER } from './run-checks.ts';
+import type { Finding } from './run-checks.ts';
 
 /** It concerns most clauses, so the report has it once, at its end. */
 const LEDGER_NOTE = `not checked: ${NO_LEDGER}`;

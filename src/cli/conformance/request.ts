@@ -1,18 +1,18 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Config } from '../../platform/config.js';
-import type { Body } from '../../platform/downstream/response.js';
-import { readService } from '../../platform/downstream/service.js';
-import type { Service } from '../../platform/downstream/service.js';
+import type { Config } from '../../platform/config.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import { readService } from '../../platform/downstream/service.ts';
+import type { Service } from '../../platform/downstream/service.ts';
 import {
   INVENTORY_CAPABILITIES,
   PAYMENT_CAPABILITIES,
   readCapabilities,
-} from '../../platform/settings/services.js';
-import { ConfigError, readVariables } from '../../platform/variables.js';
-import type { Environment, Variables } from '../../platform/variables.js';
-import { usageError } from '../exit-codes.js';
-import { CONTRACTS, isShopService, reservationsOf, shopContract } from './contract.js';
-import type { Contract, ShopService } from './contract.js';
+} from '../../platform/settings/services.ts';
+import { ConfigError, readVariables } from '../../platform/variables.ts';
+import type { Environment, Variables } from '../../platform/variables.ts';
+import { usageError } from '../exit-codes.ts';
+import { CONTRACTS, isShopService, reservationsOf, shopContract } from './contract.ts';
+import type { Contract, ShopService } from './contract.ts';
 
 /** The service and the options of `conformance`, as commander parses them. */
 export interface ConformanceOptions {

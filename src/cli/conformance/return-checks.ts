@@ -1,16 +1,16 @@
 /** The clauses of an inventory service's capability `returns`. docs/downstream.md lists them. */
 import assert from 'node:assert/strict';
-import { areSameUnits, totalUnits, unitsInWords } from '../../domain/items.js';
-import type { OrderItem } from '../../domain/order.js';
-import { isDefiniteError } from '../../platform/downstream/meaning.js';
-import type { Body } from '../../platform/downstream/response.js';
-import { assertReused, CONCURRENCY } from './checks.js';
-import type { Contract } from './contract.js';
-import { assertOutcome } from './payment-calls.js';
-import { checksOn, NO_LEDGER, textOf } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import { stepResponseOf } from './service.js';
-import type { ServiceUnderCheck, StepResponse, TestOrder } from './service.js';
+import { areSameUnits, totalUnits, unitsInWords } from '../../domain/items.ts';
+import type { OrderItem } from '../../domain/order.ts';
+import { isDefiniteError } from '../../platform/downstream/meaning.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import { assertReused, CONCURRENCY } from './checks.ts';
+import type { Contract } from './contract.ts';
+import { assertOutcome } from './payment-calls.ts';
+import { checksOn, NO_LEDGER, textOf } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import { stepResponseOf } from './service.ts';
+import type { ServiceUnderCheck, StepResponse, TestOrder } from './service.ts';
 
 /** Each check reserves this many units of the contract's first SKU. */
 const RESERVED = 3;

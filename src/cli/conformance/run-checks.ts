@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { outcomeOf } from '../../platform/downstream/meaning.js';
-import type { ServiceResponse } from '../../platform/downstream/response.js';
-import { reasonOf } from '../../util/reason-of.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+import { outcomeOf } from '../../platform/downstream/meaning.ts';
+import type { ServiceResponse } from '../../platform/downstream/response.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 
 /** The check of one clause of the contract. It uses its own orders. */
 export interface Check {

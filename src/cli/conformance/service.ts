@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callService } from '../../platform/downstream/client.js';
-import type { ServiceCall } from '../../platform/downstream/client.js';
+import { callService } from '../../platform/downstream/client.ts';
+import type { ServiceCall } from '../../platform/downstream/client.ts';
 import {
   contradictionIn,
   isApplied,
   isDefiniteError,
   summaryOf,
-} from '../../platform/downstream/meaning.js';
-import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
-import type { Service } from '../../platform/downstream/service.js';
-import type { Contract } from './contract.js';
+} from '../../platform/downstream/meaning.ts';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.ts';
+import type { Service } from '../../platform/downstream/service.ts';
+import type { Contract } from './contract.ts';
 
 /** The worker would treat any slower call as having an unknown outcome. */
 const CALL_TIMEOUT_MS = 30_000;

@@ -1,13 +1,13 @@
 /** The calls and assertions that the checks of a service in ORDER_CHECKS or ORDER_STEPS share. */
 import assert from 'node:assert/strict';
-import { SHOP_FIELD_FLAWS } from '../../platform/downstream/details.js';
-import { isAccepted, isVoided, rejectionOf } from '../../platform/downstream/meaning.js';
-import type { Body, ServiceResponse } from '../../platform/downstream/response.js';
-import { flawOfVerdict } from '../../platform/downstream/verdict.js';
-import type { Contract } from './contract.js';
-import { textOf, untried } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+import { SHOP_FIELD_FLAWS } from '../../platform/downstream/details.ts';
+import { isAccepted, isVoided, rejectionOf } from '../../platform/downstream/meaning.ts';
+import type { Body, ServiceResponse } from '../../platform/downstream/response.ts';
+import { flawOfVerdict } from '../../platform/downstream/verdict.ts';
+import type { Contract } from './contract.ts';
+import { textOf, untried } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 
 /** The sample, and an order that was placed without the optional fields. */
 export const ORDER_VARIANTS: readonly Body[] = [{}, { reference: null, metadata: {} }];

@@ -1,18 +1,18 @@
 /** The clauses of a service in ORDER_CHECKS. It need not store keys, so each call only has to return a verdict. */
-import type { Body } from '../../platform/downstream/response.js';
-import { CONCURRENCY } from './checks.js';
-import type { Contract } from './contract.js';
-import { newOrder } from './run-checks.js';
-import type { Check } from './run-checks.js';
-import type { ServiceUnderCheck, TestOrder } from './service.js';
+import type { Body } from '../../platform/downstream/response.ts';
+import { CONCURRENCY } from './checks.ts';
+import type { Contract } from './contract.ts';
+import { newOrder } from './run-checks.ts';
+import type { Check } from './run-checks.ts';
+import type { ServiceUnderCheck, TestOrder } from './service.ts';
 import {
   assertState,
   detailsWarning,
   ORDER_VARIANTS,
   shopCalls,
   withoutRefusedBody,
-} from './shop-calls.js';
-import type { ShopResponse } from './shop-calls.js';
+} from './shop-calls.ts';
+import type { ShopResponse } from './shop-calls.ts';
 
 export function verdictChecks(service: ServiceUnderCheck, contract: Contract): readonly Check[] {
   const { call } = shopCalls(service, contract);

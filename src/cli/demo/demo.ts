@@ -1,16 +1,16 @@
 import { once } from 'node:events';
-import { stopOnSignal } from '../../launcher/process/stop-on-signal.js';
-import { reasonOf } from '../../util/reason-of.js';
-import type { Context } from '../command.js';
-import { EXIT } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { countsInWords } from '../evidence/counts.js';
-import type { Terminal } from '../terminal.js';
-import { SCENARIOS } from './scenarios.js';
-import { createSession } from './session.js';
-import type { Tally } from './session.js';
-import { startDemoStack } from './stack.js';
-import type { DemoStack } from './stack.js';
+import { stopOnSignal } from '../../launcher/process/stop-on-signal.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { Context } from '../command.ts';
+import { EXIT } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { countsInWords } from '../evidence/counts.ts';
+import type { Terminal } from '../terminal.ts';
+import { SCENARIOS } from './scenarios.ts';
+import { createSession } from './session.ts';
+import type { Tally } from './session.ts';
+import { startDemoStack } from './stack.ts';
+import type { DemoStack } from './stack.ts';
 
 export interface DemoOptions {
   readonly keep?: boolean;

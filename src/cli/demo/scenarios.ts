@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { slugOf } from '../../client/errors.js';
-import type { ApiResponse } from '../../client/index.js';
-import type { RecordedCall } from '../evidence/evidence.js';
-import { table } from '../terminal.js';
-import { until } from './stack.js';
-import type { DemoSession } from './session.js';
+import { slugOf } from '../../client/errors.ts';
+import type { ApiResponse } from '../../client/index.ts';
+import type { RecordedCall } from '../evidence/evidence.ts';
+import { table } from '../terminal.ts';
+import { until } from './stack.ts';
+import type { DemoSession } from './session.ts';
 
 const ORDER = { userId: 'ada', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

@@ -1,19 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ServiceCall } from '../../platform/downstream/client.js';
-import { OrderSaga } from '../../client/index.js';
-import type { ApiResponse, Order } from '../../client/index.js';
-import { isFinal } from '../../saga/model/index.js';
-import { credentialOf } from '../deployment.js';
-import type { Caller } from '../deployment.js';
-import { countsInWords, countsOf } from '../evidence/counts.js';
-import type { Counts } from '../evidence/counts.js';
-import type { Evidence, RecordedCall } from '../evidence/evidence.js';
-import { investigate } from '../evidence/investigate.js';
-import { ledgerLines } from '../evidence/ledger-lines.js';
-import { callForJson } from '../service-json.js';
-import type { Terminal } from '../terminal.js';
-import { until } from './stack.js';
-import type { DemoStack } from './stack.js';
+import type { ServiceCall } from '../../platform/downstream/client.ts';
+import { OrderSaga } from '../../client/index.ts';
+import type { ApiResponse, Order } from '../../client/index.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import { credentialOf } from '../deployment.ts';
+import type { Caller } from '../deployment.ts';
+import { countsInWords, countsOf } from '../evidence/counts.ts';
+import type { Counts } from '../evidence/counts.ts';
+import type { Evidence, RecordedCall } from '../evidence/evidence.ts';
+import { investigate } from '../evidence/investigate.ts';
+import { ledgerLines } from '../evidence/ledger-lines.ts';
+import { callForJson } from '../service-json.ts';
+import type { Terminal } from '../terminal.ts';
+import { until } from './stack.ts';
+import type { DemoStack } from './stack.ts';
 
 /** The calls, output and assertions that the scenarios use. */
 export interface DemoSession {

@@ -1,5 +1,5 @@
-import type { Environment } from '../../platform/config.js';
-import { isSet } from '../deployment.js';
+import type { Environment } from '../../platform/config.ts';
+import { isSet } from '../deployment.ts';
 
 /** The scenarios need a separate worker process to kill, and short timeouts. The environment overrides these. */
 const DEFAULTS = {

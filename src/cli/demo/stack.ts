@@ -2,15 +2,15 @@ import { chmod, mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { programOf } from '../../launcher/entry-points.js';
-import { launch } from '../../launcher/launcher.js';
-import { freeStackPorts } from '../../launcher/ports.js';
-import { readStack } from '../../launcher/stack-file.js';
-import type { ProcessName } from '../../launcher/stack-file.js';
-import type { Environment } from '../../platform/config.js';
-import { findDeployment, isSet } from '../deployment.js';
-import type { Deployment } from '../deployment.js';
-import { demoSettings, mayMoveMoney } from './settings.js';
+import { programOf } from '../../launcher/entry-points.ts';
+import { launch } from '../../launcher/launcher.ts';
+import { freeStackPorts } from '../../launcher/ports.ts';
+import { readStack } from '../../launcher/stack-file.ts';
+import type { ProcessName } from '../../launcher/stack-file.ts';
+import type { Environment } from '../../platform/config.ts';
+import { findDeployment, isSet } from '../deployment.ts';
+import type { Deployment } from '../deployment.ts';
+import { demoSettings, mayMoveMoney } from './settings.ts';
 
 /** Each wait of a scenario normally takes a few seconds. */
 const WAIT_TIMEOUT_MS = 60_000;

@@ -1,14 +1,14 @@
-import { callService } from '../../platform/downstream/client.js';
-import { summaryOf } from '../../platform/downstream/meaning.js';
-import type { ServiceResponse } from '../../platform/downstream/response.js';
-import { withoutSecrets } from '../../platform/downstream/service.js';
-import type { Service } from '../../platform/downstream/service.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { CommandFailure } from '../exit-codes.js';
-import { credentialOf } from '../deployment.js';
-import type { Deployment } from '../deployment.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
+import { callService } from '../../platform/downstream/client.ts';
+import { summaryOf } from '../../platform/downstream/meaning.ts';
+import type { ServiceResponse } from '../../platform/downstream/response.ts';
+import { withoutSecrets } from '../../platform/downstream/service.ts';
+import type { Service } from '../../platform/downstream/service.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { CommandFailure } from '../exit-codes.ts';
+import { credentialOf } from '../deployment.ts';
+import type { Deployment } from '../deployment.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
 
 /** `/readyz` limits its own checks to two seconds. */
 export const TIMEOUT_MS = 5_000;

@@ -1,8 +1,8 @@
-import type { AttentionCount } from '../../orders/store/orders.js';
-import type { Config } from '../../platform/config.js';
-import { check, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
-import { NO_DATABASE, readOrders } from './orders-database.js';
+import type { AttentionCount } from '../../orders/store/orders.ts';
+import type { Config } from '../../platform/config.ts';
+import { check, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
+import { NO_DATABASE, readOrders } from './orders-database.ts';
 
 /** This threshold is the same as in the alert PaymentSweepBehind. */
 const MAX_FEED_LAG_SECONDS = 900;

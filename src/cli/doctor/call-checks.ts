@@ -1,12 +1,12 @@
 /** Finds a service that passes its health check, but fails the calls of open orders. */
-import { readFailingCalls } from '../../orders/store/open-work.js';
-import type { FailingOrder } from '../../orders/store/open-work.js';
-import type { Config } from '../../platform/config.js';
-import { shellWord } from '../../util/shell-word.js';
-import { plain } from '../terminal.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
-import { NO_DATABASE, readOrders } from './orders-database.js';
+import { readFailingCalls } from '../../orders/store/open-work.ts';
+import type { FailingOrder } from '../../orders/store/open-work.ts';
+import type { Config } from '../../platform/config.ts';
+import { shellWord } from '../../util/shell-word.ts';
+import { plain } from '../terminal.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
+import { NO_DATABASE, readOrders } from './orders-database.ts';
 
 /** With fewer orders, the cause may lie in an order and not in the service. */
 const LEAST_ORDERS = 3;

@@ -1,4 +1,4 @@
-import { reasonOf } from '../../util/reason-of.js';
+import { reasonOf } from '../../util/reason-of.ts';
 
 /** The result of one check. `fail` means that orders cannot be processed correctly. */
 export interface Check {

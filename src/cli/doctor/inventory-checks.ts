@@ -1,9 +1,9 @@
-import type { Config } from '../../platform/config.js';
-import type { Service } from '../../platform/downstream/service.js';
-import { INVENTORY_PROBLEMS } from '../../services/inventory/problems.js';
-import { get } from './api-checks.js';
-import { ok, warn } from './check.js';
-import type { Check } from './check.js';
+import type { Config } from '../../platform/config.ts';
+import type { Service } from '../../platform/downstream/service.ts';
+import { INVENTORY_PROBLEMS } from '../../services/inventory/problems.ts';
+import { get } from './api-checks.ts';
+import { ok, warn } from './check.ts';
+import type { Check } from './check.ts';
 
 /** Warns if the inventory service offers returns, and the settings do not use them. */
 export async function inventoryCheck({ inventory, inventoryCapabilities }: Config): Promise<Check> {

@@ -1,16 +1,16 @@
 /** Finds a ledger that is older than the orders, as after a restore that left it out. */
-import { detailsOf } from '../../orders/steps.js';
-import { createOrderLists } from '../../orders/store/order-lists.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { limitsOf } from '../../platform/config.js';
-import type { Config, Service } from '../../platform/config.js';
-import type { Body } from '../../platform/downstream/response.js';
-import { readLedger } from '../evidence/evidence.js';
-import type { BundledStep } from '../evidence/evidence.js';
-import { KINDS } from '../evidence/ledger-contradictions.js';
-import { fail, ok, warn } from './check.js';
-import type { Check } from './check.js';
-import { readOrders } from './orders-database.js';
+import { detailsOf } from '../../orders/steps.ts';
+import { createOrderLists } from '../../orders/store/order-lists.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { limitsOf } from '../../platform/config.ts';
+import type { Config, Service } from '../../platform/config.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import { readLedger } from '../evidence/evidence.ts';
+import type { BundledStep } from '../evidence/evidence.ts';
+import { KINDS } from '../evidence/ledger-contradictions.ts';
+import { fail, ok, warn } from './check.ts';
+import type { Check } from './check.ts';
+import { readOrders } from './orders-database.ts';
 
 /** The check reads several orders, because some may have come in since the restore. */
 const NEWEST_ORDERS = 10;

@@ -1,11 +1,11 @@
 import type pg from 'pg';
-import { createOrderReader } from '../../orders/store/orders.js';
-import type { OrderReader } from '../../orders/store/orders.js';
-import { limitsOf } from '../../platform/config.js';
-import type { Config } from '../../platform/config.js';
-import { commandPool } from '../../platform/postgres/pool.js';
-import { TIMEOUT_MS } from './api-checks.js';
-import { warn } from './check.js';
+import { createOrderReader } from '../../orders/store/orders.ts';
+import type { OrderReader } from '../../orders/store/orders.ts';
+import { limitsOf } from '../../platform/config.ts';
+import type { Config } from '../../platform/config.ts';
+import { commandPool } from '../../platform/postgres/pool.ts';
+import { TIMEOUT_MS } from './api-checks.ts';
+import { warn } from './check.ts';
 
 export const NO_DATABASE = warn('DATABASE_URL is not set: not checked', 'Set DATABASE_URL.');
 

@@ -1,15 +1,15 @@
-import { isDemo } from '../../platform/downstream/charges.js';
-import { callService } from '../../platform/downstream/client.js';
-import { summaryOf } from '../../platform/downstream/meaning.js';
-import type { Body } from '../../platform/downstream/response.js';
-import type { Service } from '../../platform/downstream/service.js';
-import { PAYMENT_CAPABILITIES } from '../../platform/payment-config.js';
-import type { PaymentConfig } from '../../platform/payment-config.js';
-import type { Deployment } from '../deployment.js';
-import { plain } from '../terminal.js';
-import { TIMEOUT_MS, get } from './api-checks.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
+import { isDemo } from '../../platform/downstream/charges.ts';
+import { callService } from '../../platform/downstream/client.ts';
+import { summaryOf } from '../../platform/downstream/meaning.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import type { Service } from '../../platform/downstream/service.ts';
+import { PAYMENT_CAPABILITIES } from '../../platform/payment-config.ts';
+import type { PaymentConfig } from '../../platform/payment-config.ts';
+import type { Deployment } from '../deployment.ts';
+import { plain } from '../terminal.ts';
+import { TIMEOUT_MS, get } from './api-checks.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
 
 /** The payment settings, and the provider if the settings or the payment service name one. */
 export async function paymentChecks(

@@ -1,18 +1,18 @@
 import type pg from 'pg';
-import type { Config } from '../../platform/config.js';
-import { DatabaseClient } from '../../platform/postgres/client.js';
-import { schemaRights, schemaVersions } from '../../platform/postgres/migrate.js';
-import type { DatabaseName } from '../../platform/postgres/migrate.js';
-import { cureOf } from '../../platform/postgres/table-rights.js';
-import { isBehindPooler } from '../../saga/internal/index.js';
-import { failingEndpoints } from '../../webhooks/failing-endpoints.js';
-import { queryOf } from '../../webhooks/queue.js';
-import { skewResult, skewOf } from './api-checks.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
-import { NO_DATABASE } from './orders-database.js';
-import { versionResult } from './versions.js';
-import { probeWrite } from './write-probe.js';
+import type { Config } from '../../platform/config.ts';
+import { DatabaseClient } from '../../platform/postgres/client.ts';
+import { schemaRights, schemaVersions } from '../../platform/postgres/migrate.ts';
+import type { DatabaseName } from '../../platform/postgres/migrate.ts';
+import { cureOf } from '../../platform/postgres/table-rights.ts';
+import { isBehindPooler } from '../../saga/internal/index.ts';
+import { failingEndpoints } from '../../webhooks/failing-endpoints.ts';
+import { queryOf } from '../../webhooks/queue.ts';
+import { skewResult, skewOf } from './api-checks.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
+import { NO_DATABASE } from './orders-database.ts';
+import { versionResult } from './versions.ts';
+import { probeWrite } from './write-probe.ts';
 
 const TIMEOUT_MS = 5_000;
 

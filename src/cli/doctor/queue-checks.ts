@@ -2,18 +2,18 @@
 import type { Client } from '@temporalio/client';
 import { defaultPayloadConverter } from '@temporalio/common';
 import type pg from 'pg';
-import { ORDER_ID_ATTRIBUTE } from '../../domain/order.js';
-import { withOpenWork } from '../../orders/store/open-work.js';
-import type { Config } from '../../platform/config.js';
-import { isRecent, pollersOf } from '../../platform/temporal/pollers.js';
-import { withinTimeLimit } from '../../saga/internal/temporal.js';
-import { shellWord } from '../../util/shell-word.js';
-import { orderSaga } from '../../workflows/order-saga.js';
-import { refundSaga } from '../../workflows/refund-saga.js';
-import { TIMEOUT_MS } from './api-checks.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
-import { NO_DATABASE, readOrders } from './orders-database.js';
+import { ORDER_ID_ATTRIBUTE } from '../../domain/order.ts';
+import { withOpenWork } from '../../orders/store/open-work.ts';
+import type { Config } from '../../platform/config.ts';
+import { isRecent, pollersOf } from '../../platform/temporal/pollers.ts';
+import { withinTimeLimit } from '../../saga/internal/temporal.ts';
+import { shellWord } from '../../util/shell-word.ts';
+import { orderSaga } from '../../workflows/order-saga.ts';
+import { refundSaga } from '../../workflows/refund-saga.ts';
+import { TIMEOUT_MS } from './api-checks.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
+import { NO_DATABASE, readOrders } from './orders-database.ts';
 
 const PAGE_SIZE = 1_000;
 

@@ -1,13 +1,13 @@
 /** Checks `ORDER_CHECKS` and `ORDER_STEPS`. A deployment that does not use them gets no line. */
-import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
-import type { ShopStepKind } from '../../domain/added-steps.js';
-import type { Config, Service } from '../../platform/config.js';
-import { callService } from '../../platform/downstream/client.js';
-import { activeNames, byPlannedName } from '../../platform/downstream/shop-services.js';
-import { TIMEOUT_MS } from './api-checks.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
-import { readOrders } from './orders-database.js';
+import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.ts';
+import type { ShopStepKind } from '../../domain/added-steps.ts';
+import type { Config, Service } from '../../platform/config.ts';
+import { callService } from '../../platform/downstream/client.ts';
+import { activeNames, byPlannedName } from '../../platform/downstream/shop-services.ts';
+import { TIMEOUT_MS } from './api-checks.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
+import { readOrders } from './orders-database.ts';
 
 /** Wrong credentials, or a gateway without its service. */
 const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);

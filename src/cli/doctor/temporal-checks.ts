@@ -1,21 +1,21 @@
 import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleExecutionResult } from '@temporalio/client';
-import type { Config } from '../../platform/config.js';
+import type { Config } from '../../platform/config.ts';
 import {
   isRecent,
   noneIsCurrent,
   POLLER_AGE_MS,
   pollersOf,
-} from '../../platform/temporal/pollers.js';
-import { retentionCommand } from '../../platform/temporal/retention.js';
+} from '../../platform/temporal/pollers.ts';
+import { retentionCommand } from '../../platform/temporal/retention.ts';
 import {
   missingSearchAttributes,
   registerCommand,
-} from '../../platform/temporal/search-attributes.js';
-import { withinTimeLimit } from '../../saga/internal/temporal.js';
-import { check, fail, ok, warn } from './check.js';
-import type { Check, Result } from './check.js';
-import { versionResult } from './versions.js';
+} from '../../platform/temporal/search-attributes.ts';
+import { withinTimeLimit } from '../../saga/internal/temporal.ts';
+import { check, fail, ok, warn } from './check.ts';
+import type { Check, Result } from './check.ts';
+import { versionResult } from './versions.ts';
 
 const TIMEOUT_MS = 5_000;
 

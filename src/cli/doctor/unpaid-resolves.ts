@@ -1,17 +1,17 @@
 /** Finds the refunds that an operator still owes, by the rule of `audit`. */
 import type pg from 'pg';
-import type { Resolved } from '../../domain/resolved.js';
-import { unpaidResolvesOf } from '../../domain/unpaid-resolves.js';
-import { createOrderPeriods } from '../../orders/store/order-periods.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { toOwnRefund } from '../../orders/store/refund-rows.js';
-import { createRefundStore } from '../../orders/store/refunds.js';
-import { limitsOf } from '../../platform/config.js';
-import type { Config } from '../../platform/config.js';
-import { amountsOfLedger, readLedger } from '../evidence/evidence.js';
-import { check, ok, warn } from './check.js';
-import type { Check } from './check.js';
-import { readOrders } from './orders-database.js';
+import type { Resolved } from '../../domain/resolved.ts';
+import { unpaidResolvesOf } from '../../domain/unpaid-resolves.ts';
+import { createOrderPeriods } from '../../orders/store/order-periods.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import { createRefundStore } from '../../orders/store/refunds.ts';
+import { limitsOf } from '../../platform/config.ts';
+import type { Config } from '../../platform/config.ts';
+import { amountsOfLedger, readLedger } from '../evidence/evidence.ts';
+import { check, ok, warn } from './check.ts';
+import type { Check } from './check.ts';
+import { readOrders } from './orders-database.ts';
 
 /** An operator may have paid in a way that the provider never shows, so the warning must end by itself. */
 const DAYS = 30;

@@ -1,6 +1,6 @@
-import { compareVersions } from '../../launcher/temporal/cli-version.js';
-import { ok, warn } from './check.js';
-import type { Result } from './check.js';
+import { compareVersions } from '../../launcher/temporal/cli-version.ts';
+import { ok, warn } from './check.ts';
+import type { Result } from './check.ts';
 
 /** docs/deployment.md names them too. */
 export const OLDEST_TESTED = { Postgres: '15', Temporal: '1.29' } as const;

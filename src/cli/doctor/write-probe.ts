@@ -1,9 +1,9 @@
 /** A database on a full disk still serves reads, and even the writes that fit into its pages. */
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
-import { reasonOf } from '../../util/reason-of.js';
-import { fail, ok, warn } from './check.js';
-import type { Result } from './check.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import { fail, ok, warn } from './check.ts';
+import type { Result } from './check.ts';
 
 /** About 300 kB. */
 const ROWS = 8_000;

@@ -1,11 +1,11 @@
 import tls from 'node:tls';
-import { processEnvironment, setIfUnset } from '../../platform/config.js';
-import { fileFormOf } from '../../platform/secret-files.js';
-import { readSmallFile, TOO_LARGE } from '../../platform/small-files.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { holdsSecret, isOurs } from './names.js';
-import { parseEnvFile } from './parse.js';
-import type { Assignment } from './parse.js';
+import { processEnvironment, setIfUnset } from '../../platform/config.ts';
+import { fileFormOf } from '../../platform/secret-files.ts';
+import { readSmallFile, TOO_LARGE } from '../../platform/small-files.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { holdsSecret, isOurs } from './names.ts';
+import { parseEnvFile } from './parse.ts';
+import type { Assignment } from './parse.ts';
 
 const READ_AT_START = /^(?:NODE_OPTIONS|NODE_USE_\w+|SSL_CERT_(?:FILE|DIR)|OPENSSL_CONF)$/;
 

@@ -1,5 +1,5 @@
-import { fileFormOf, isSecret } from '../../platform/secret-files.js';
-import { SETTINGS } from '../../platform/settings/index.js';
+import { fileFormOf, isSecret } from '../../platform/secret-files.ts';
+import { SETTINGS } from '../../platform/settings/index.ts';
 
 /** Libraries read these. */
 const OF_LIBRARIES = /^(?:PG(?:[A-Z]+|(?:CONNECT|CLIENT)_\w+)$|TEMPORAL_|OTEL_|NODE_)/;

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { loadSecretFiles } from '../../platform/config.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { loadEnvFile } from './load.js';
+import { loadSecretFiles } from '../../platform/config.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { loadEnvFile } from './load.ts';
 
 /**
  * The environment wins over every file, a later file over an earlier one, and a later line over an earlier one.

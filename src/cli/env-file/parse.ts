@@ -1,7 +1,7 @@
 /** `dotenv` reads the values. It silently drops or cuts what it does not understand, so the raw text is checked first. */
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { parse } from 'dotenv';
-import { holdsSecret, isOurs } from './names.js';
+import { holdsSecret, isOurs } from './names.ts';
 
 export interface Assignment {
   readonly name: string;

@@ -1,10 +1,10 @@
-import { amountCapturedOf } from '../../domain/money-facts.js';
-import { stepKeys } from '../../saga/model/index.js';
-import type { StepRecord } from '../../saga/model/index.js';
-import { orderSaga } from '../../workflows/order-saga.js';
-import { entriesOf, totalOf } from './evidence.js';
-import type { BundledStep, Evidence } from './evidence.js';
-import { isMirrored } from './mirror-contradictions.js';
+import { amountCapturedOf } from '../../domain/money-facts.ts';
+import { stepKeys } from '../../saga/model/index.ts';
+import type { StepRecord } from '../../saga/model/index.ts';
+import { orderSaga } from '../../workflows/order-saga.ts';
+import { entriesOf, totalOf } from './evidence.ts';
+import type { BundledStep, Evidence } from './evidence.ts';
+import { isMirrored } from './mirror-contradictions.ts';
 
 /** The ledger entries of each step, and what people call them. */
 const WORDS = {

@@ -1,10 +1,10 @@
-import type { Service } from '../../platform/config.js';
-import { paymentViewOf } from '../../platform/downstream/charges.js';
-import type { Body } from '../../platform/downstream/response.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { keyOf } from '../../workflows/order-saga.js';
-import { callForJson } from '../service-json.js';
-import type { ChargeEvidence, ReportedRefund } from './evidence.js';
+import type { Service } from '../../platform/config.ts';
+import { paymentViewOf } from '../../platform/downstream/charges.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { keyOf } from '../../workflows/order-saga.ts';
+import { callForJson } from '../service-json.ts';
+import type { ChargeEvidence, ReportedRefund } from './evidence.ts';
 
 export const chargePath = (orderId: string): string =>
   `/charges/${encodeURIComponent(keyOf(orderId, 'payment'))}`;

@@ -1,15 +1,15 @@
-import { responseOf } from '../../orders/responses.js';
-import type { SagaRow } from '../../saga/postgres/index.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { isFinal, repairWorkflowId } from '../../saga/model/index.js';
-import type { SagaOutcome } from '../../saga/model/index.js';
-import { balanceContradictions } from './balance-contradictions.js';
-import type { Evidence, WorkflowEvidence } from './evidence.js';
-import { ledgerContradictions } from './ledger-contradictions.js';
-import { mirrorContradictions } from './mirror-contradictions.js';
-import { refundContradictions } from './refund-contradictions.js';
-import { returnContradictions } from './return-contradictions.js';
-import { stepContradictions } from './step-contradictions.js';
+import { responseOf } from '../../orders/responses.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { isFinal, repairWorkflowId } from '../../saga/model/index.ts';
+import type { SagaOutcome } from '../../saga/model/index.ts';
+import { balanceContradictions } from './balance-contradictions.ts';
+import type { Evidence, WorkflowEvidence } from './evidence.ts';
+import { ledgerContradictions } from './ledger-contradictions.ts';
+import { mirrorContradictions } from './mirror-contradictions.ts';
+import { refundContradictions } from './refund-contradictions.ts';
+import { returnContradictions } from './return-contradictions.ts';
+import { stepContradictions } from './step-contradictions.ts';
 
 /** If an order ends while its records are read, they can disagree. So a contradiction causes another read. */
 export const MAX_READS = 3;

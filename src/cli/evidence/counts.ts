@@ -1,4 +1,4 @@
-import type { Evidence, LedgerEntry } from './evidence.js';
+import type { Evidence, LedgerEntry } from './evidence.ts';
 
 /** The number of ledger entries of each kind for one order. `explain --json` prints these field names. */
 export interface Counts {

@@ -1,14 +1,14 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import type { OrderItem } from '../../domain/order.js';
-import type { PaymentView } from '../../domain/payment-contract.js';
-import type { Amounts } from '../../domain/provider-amounts.js';
-import type { RecordEvidence } from '../../orders/store/order-evidence.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
-import type { Service } from '../../platform/config.js';
-import { withinTimeLimit } from '../../saga/internal/temporal.js';
-import { CALL_TIMEOUT_MS, callForJson } from '../service-json.js';
+import type { OrderItem } from '../../domain/order.ts';
+import type { PaymentView } from '../../domain/payment-contract.ts';
+import type { Amounts } from '../../domain/provider-amounts.ts';
+import type { RecordEvidence } from '../../orders/store/order-evidence.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import type { Service } from '../../platform/config.ts';
+import { withinTimeLimit } from '../../saga/internal/temporal.ts';
+import { CALL_TIMEOUT_MS, callForJson } from '../service-json.ts';
 
 /** What Temporal knows of a workflow. */
 export interface WorkflowEvidence {

@@ -1,11 +1,11 @@
-import { areSameUnits } from '../../domain/items.js';
-import { amountCapturedOf } from '../../domain/money-facts.js';
-import { stepKeys } from '../../saga/model/index.js';
-import { keyOf, orderSaga } from '../../workflows/order-saga.js';
-import { isResolved } from './balance-contradictions.js';
-import { entriesOf } from './evidence.js';
-import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.js';
-import { hasRestockByHand, refundKeysOf } from './refund-contradictions.js';
+import { areSameUnits } from '../../domain/items.ts';
+import { amountCapturedOf } from '../../domain/money-facts.ts';
+import { stepKeys } from '../../saga/model/index.ts';
+import { keyOf, orderSaga } from '../../workflows/order-saga.ts';
+import { isResolved } from './balance-contradictions.ts';
+import { entriesOf } from './evidence.ts';
+import type { BundledStep, Evidence, LedgerEntry, RecordedCall } from './evidence.ts';
+import { hasRestockByHand, refundKeysOf } from './refund-contradictions.ts';
 
 /** The kinds of entry in each ledger. */
 export const KINDS = {

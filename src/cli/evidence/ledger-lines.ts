@@ -1,6 +1,6 @@
-import { money } from '../../client/order.js';
-import { table } from '../terminal.js';
-import type { LedgerEntry } from './evidence.js';
+import { money } from '../../client/order.ts';
+import { table } from '../terminal.ts';
+import type { LedgerEntry } from './evidence.ts';
 
 /** Ledger entries as `explain` and `demo` show them. */
 export function ledgerLines(ledger: readonly LedgerEntry[], label = 'ledger'): readonly string[] {

@@ -1,11 +1,11 @@
-import { withView } from '../../domain/money-facts.js';
-import { readOf } from '../../domain/outdated-view.js';
-import { returnedRefundsIn } from '../../domain/returned-refunds.js';
-import { withPayment } from '../../orders/store/order-rows.js';
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import { toOwnRefund } from '../../orders/store/refund-rows.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { Evidence } from './evidence.js';
+import { withView } from '../../domain/money-facts.ts';
+import { readOf } from '../../domain/outdated-view.ts';
+import { returnedRefundsIn } from '../../domain/returned-refunds.ts';
+import { withPayment } from '../../orders/store/order-rows.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { Evidence } from './evidence.ts';
 
 const FACTS: Readonly<Record<string, (order: OrderRow) => string | number>> = {
   amountRefunded: ({ money }) => money.amountRefunded,

@@ -1,13 +1,13 @@
-import { areSameUnits, totalUnits, unitsInWords, withoutUnits } from '../../domain/items.js';
-import { returnsGoods } from '../../domain/refund.js';
-import { refundStatusOf } from '../../orders/store/refund-rows.js';
-import type { RefundRow } from '../../orders/store/refund-rows.js';
-import { stepKeys } from '../../saga/model/index.js';
-import type { StepRecord } from '../../saga/model/index.js';
-import { refundSaga } from '../../workflows/refund-saga.js';
-import { entriesOf, totalOf } from './evidence.js';
-import type { BundledStep, Evidence } from './evidence.js';
-import { isMirrored } from './mirror-contradictions.js';
+import { areSameUnits, totalUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
+import { returnsGoods } from '../../domain/refund.ts';
+import { refundStatusOf } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import { stepKeys } from '../../saga/model/index.ts';
+import type { StepRecord } from '../../saga/model/index.ts';
+import { refundSaga } from '../../workflows/refund-saga.ts';
+import { entriesOf, totalOf } from './evidence.ts';
+import type { BundledStep, Evidence } from './evidence.ts';
+import { isMirrored } from './mirror-contradictions.ts';
 
 /** A refund's row has no steps until it waits, gets stuck or ends. */
 export const refundStep = ({ id, steps }: RefundRow, name: 'refund' | 'restock'): StepRecord =>

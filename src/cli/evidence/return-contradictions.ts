@@ -1,23 +1,23 @@
 /** What the customer has got back. The sums come from the provider's records and the resolves, and not from the order's amounts. */
-import { amountDisputed } from '../../domain/dispute.js';
+import { amountDisputed } from '../../domain/dispute.ts';
 import {
   isLive,
   isDashboardRefund,
   dashboardRefundsSince,
   totalOf,
   withView,
-} from '../../domain/money-facts.js';
-import type { PaymentRecord } from '../../domain/money-facts.js';
-import type { ReportedRefund } from '../../domain/payment-contract.js';
-import { coversOf, restOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.js';
-import type { Cover } from '../../domain/resolve-covers.js';
-import { isPaidOutside, termsOf } from '../../domain/resolve-terms.js';
-import { resolvedOf } from '../../domain/resolved.js';
-import type { Resolved } from '../../domain/resolved.js';
-import { documentOfReported } from '../../orders/refund-documents.js';
-import { toOwnRefund } from '../../orders/store/refund-rows.js';
-import { entriesOf, totalOf as totalInLedger } from './evidence.js';
-import type { Evidence } from './evidence.js';
+} from '../../domain/money-facts.ts';
+import type { PaymentRecord } from '../../domain/money-facts.ts';
+import type { ReportedRefund } from '../../domain/payment-contract.ts';
+import { coversOf, restOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.ts';
+import type { Cover } from '../../domain/resolve-covers.ts';
+import { isPaidOutside, termsOf } from '../../domain/resolve-terms.ts';
+import { resolvedOf } from '../../domain/resolved.ts';
+import type { Resolved } from '../../domain/resolved.ts';
+import { documentOfReported } from '../../orders/refund-documents.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import { entriesOf, totalOf as totalInLedger } from './evidence.ts';
+import type { Evidence } from './evidence.ts';
 
 export const ASK = 'ask its operator whether they have paid';
 

@@ -1,6 +1,6 @@
-import { isShopStep } from '../../domain/added-steps.js';
-import { hasCompensation } from '../../workflows/order-saga.js';
-import type { Evidence } from './evidence.js';
+import { isShopStep } from '../../domain/added-steps.ts';
+import { hasCompensation } from '../../workflows/order-saga.ts';
+import type { Evidence } from './evidence.ts';
 
 /** A shop's checks and steps have no ledger, so this compares their records with the order's plan and outcome. */
 export function stepContradictions({ order }: Evidence): readonly string[] {

@@ -1,13 +1,13 @@
-import type { OrderRow } from '../../orders/store/order-rows.js';
-import type { Context } from '../command.js';
-import { findDeployment } from '../deployment.js';
-import { countsInWords, countsOf } from '../evidence/counts.js';
-import { investigate } from '../evidence/investigate.js';
-import { EXIT } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import { USES } from '../used-settings.js';
-import { evidenceLines } from './show.js';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { Context } from '../command.ts';
+import { findDeployment } from '../deployment.ts';
+import { countsInWords, countsOf } from '../evidence/counts.ts';
+import { investigate } from '../evidence/investigate.ts';
+import { EXIT } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import { USES } from '../used-settings.ts';
+import { evidenceLines } from './show.ts';
 
 export interface ExplainOptions {
   /** The tenant that used the key. Default: the token's tenant. */

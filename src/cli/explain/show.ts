@@ -1,19 +1,19 @@
-import { moneyAdvice } from '../../client/advice.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { actionOf, actorOf, money, stateOf, verbsOf } from '../../client/order.js';
-import { isAddedStep } from '../../domain/added-steps.js';
-import { unitsInWords } from '../../domain/items.js';
-import { moneyStatement } from '../../domain/money-statement.js';
-import { returnsGoods } from '../../domain/refund.js';
-import { documentOfAction, documentOfRow, documentOfStep } from '../../orders/documents.js';
-import type { StepDocument } from '../../orders/documents.js';
-import { refundDocuments } from '../../orders/refund-documents.js';
-import { stepsOf } from '../../orders/steps.js';
-import { workflowErrorOf } from '../../orders/store/attention.js';
-import { refundStatusOf } from '../../orders/store/refund-rows.js';
-import { stepKeys } from '../../saga/model/index.js';
-import type { StepRecord } from '../../saga/model/index.js';
-import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
+import { moneyAdvice } from '../../client/advice.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { actionOf, actorOf, money, stateOf, verbsOf } from '../../client/order.ts';
+import { isAddedStep } from '../../domain/added-steps.ts';
+import { unitsInWords } from '../../domain/items.ts';
+import { moneyStatement } from '../../domain/money-statement.ts';
+import { returnsGoods } from '../../domain/refund.ts';
+import { documentOfAction, documentOfRow, documentOfStep } from '../../orders/documents.ts';
+import type { StepDocument } from '../../orders/documents.ts';
+import { refundDocuments } from '../../orders/refund-documents.ts';
+import { stepsOf } from '../../orders/steps.ts';
+import { workflowErrorOf } from '../../orders/store/attention.ts';
+import { refundStatusOf } from '../../orders/store/refund-rows.ts';
+import { stepKeys } from '../../saga/model/index.ts';
+import type { StepRecord } from '../../saga/model/index.ts';
+import { hasCompensation, orderSaga } from '../../workflows/order-saga.ts';
 import type {
   BundledStep,
   Evidence,
@@ -21,23 +21,23 @@ import type {
   RefundEvidence,
   ServiceEvidence,
   WorkflowEvidence,
-} from '../evidence/evidence.js';
-import { ledgerLines } from '../evidence/ledger-lines.js';
-import { refundStep } from '../evidence/refund-contradictions.js';
+} from '../evidence/evidence.ts';
+import { ledgerLines } from '../evidence/ledger-lines.ts';
+import { refundStep } from '../evidence/refund-contradictions.ts';
 import {
   compensationAdvice,
   detailLines,
   errorLines,
   paintedStatus,
   workflowErrorLines,
-} from '../orders/order-text.js';
+} from '../orders/order-text.ts';
 import {
   paintedRefundStatus,
   refundAdvice,
   refundLines as listedRefundLines,
-} from '../orders/refund-text.js';
-import { indented, plain, table } from '../terminal.js';
-import type { Terminal } from '../terminal.js';
+} from '../orders/refund-text.ts';
+import { indented, plain, table } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
 
 /** An order's records as text, from the idempotency record to the refunds. */
 export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {

@@ -1,11 +1,11 @@
 /** Tells the operator of a resolve what to do, as the console does. */
-import { WAIT } from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { pause } from '../../client/timing.js';
-import { CommandFailure } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import { ask } from './shop.js';
-import type { Api } from './shop.js';
+import { WAIT } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { pause } from '../../client/timing.ts';
+import { CommandFailure } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import { ask } from './shop.ts';
+import type { Api } from './shop.ts';
 
 /** A worker takes up a resolve at once, unless a call is in flight. */
 const PATIENCE_MS = 3_000;

@@ -1,13 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import pLimit from 'p-limit';
-import { slugOf } from '../../client/errors.js';
-import { failingCallsOf } from '../../domain/failing-calls.js';
-import type { Context } from '../command.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.js';
-import type { Api } from './shop.js';
+import { slugOf } from '../../client/errors.ts';
+import { failingCallsOf } from '../../domain/failing-calls.ts';
+import type { Context } from '../command.ts';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.ts';
+import type { Api } from './shop.ts';
 
 /**
  * An order can still be charged until its cancel is stored. With only a few at once, the later cancels would wait for the

@@ -1,8 +1,8 @@
 /** The options `--key` and `--wait` of `submit` and `refund`. */
 import { randomUUID } from 'node:crypto';
-import type { OrderSaga, WriteOptions, WriteResult } from '../../client/index.js';
-import { ask } from './shop.js';
-import type { Api } from './shop.js';
+import type { OrderSaga, WriteOptions, WriteResult } from '../../client/index.ts';
+import { ask } from './shop.ts';
+import type { Api } from './shop.ts';
 
 export interface KeyedOptions {
   /** The Idempotency-Key. Default: a new one. */

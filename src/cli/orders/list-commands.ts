@@ -1,13 +1,13 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { SAGA_STATUSES } from '../../saga/model/index.js';
-import { integer } from '../arguments.js';
-import { operatorOption, withJson } from '../command.js';
-import type { Run } from '../command.js';
-import { list } from './orders.js';
-import type { ListOptions } from './orders.js';
-import { redact } from './redact.js';
-import type { RedactOptions } from './redact.js';
+import { SAGA_STATUSES } from '../../saga/model/index.ts';
+import { integer } from '../arguments.ts';
+import { operatorOption, withJson } from '../command.ts';
+import type { Run } from '../command.ts';
+import { list } from './orders.ts';
+import type { ListOptions } from './orders.ts';
+import { redact } from './redact.ts';
+import type { RedactOptions } from './redact.ts';
 
 /** Adds the commands that select many orders. */
 export function addListCommands(program: Command, run: Run): void {

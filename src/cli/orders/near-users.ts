@@ -1,8 +1,8 @@
-import type { Order } from '../../client/index.js';
-import { looseSpelling, visibleSpelling } from '../../domain/spelling.js';
-import { CommandFailure } from '../exit-codes.js';
-import { listedOrders } from './shop.js';
-import type { Api } from './shop.js';
+import type { Order } from '../../client/index.ts';
+import { looseSpelling, visibleSpelling } from '../../domain/spelling.ts';
+import { CommandFailure } from '../exit-codes.ts';
+import { listedOrders } from './shop.ts';
+import type { Api } from './shop.ts';
 
 /** A short user ID can be part of most others, and the search must not use up the API's rate limit. */
 const MAX_COMPARED_ORDERS = 2_000;

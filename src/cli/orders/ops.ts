@@ -1,15 +1,15 @@
-import { moneyAdvice } from '../../client/advice.js';
-import { slugOf } from '../../client/errors.js';
-import type { ApiResponse } from '../../client/index.js';
-import { compensationInstruction } from '../../client/instructions.js';
-import { orderPath } from '../../client/paths.js';
-import type { StepName } from '../../workflows/order-saga.js';
-import type { Context } from '../command.js';
-import { EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { printInstruction } from './after-resolve.js';
-import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.js';
-import type { Api, AskOptions, OperatorAction } from './shop.js';
+import { moneyAdvice } from '../../client/advice.ts';
+import { slugOf } from '../../client/errors.ts';
+import type { ApiResponse } from '../../client/index.ts';
+import { compensationInstruction } from '../../client/instructions.ts';
+import { orderPath } from '../../client/paths.ts';
+import type { StepName } from '../../workflows/order-saga.ts';
+import type { Context } from '../command.ts';
+import { EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { printInstruction } from './after-resolve.ts';
+import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.ts';
+import type { Api, AskOptions, OperatorAction } from './shop.ts';
 
 export interface RetryOptions extends OperatorAction {
   /** Retries this step's stuck compensations in all orders. */

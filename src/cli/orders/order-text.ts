@@ -4,9 +4,9 @@ import {
   overdueAdvice,
   stoppedAdvice,
   whyStuck,
-} from '../../client/advice.js';
-import { compensationInstruction, hasResolve } from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
+} from '../../client/advice.ts';
+import { compensationInstruction, hasResolve } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
 import {
   actionOf,
   actorOf,
@@ -16,19 +16,19 @@ import {
   money,
   stateOf,
   STATUS_WORDS,
-} from '../../client/order.js';
-import { moneyStatement } from '../../domain/money-statement.js';
-import type { NextAction } from '../../domain/payment.js';
-import { knownRefunded } from '../../domain/refund-totals.js';
-import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.js';
-import { waitingStepOf } from '../../orders/steps.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { SagaStatus } from '../../saga/model/index.js';
-import { hasCompensation } from '../../workflows/order-saga.js';
-import { indented, plain, table } from '../terminal.js';
-import type { Style, Terminal } from '../terminal.js';
-import { keptHints } from './order-hints.js';
-import { refundLines } from './refund-text.js';
+} from '../../client/order.ts';
+import { moneyStatement } from '../../domain/money-statement.ts';
+import type { NextAction } from '../../domain/payment.ts';
+import { knownRefunded } from '../../domain/refund-totals.ts';
+import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
+import { waitingStepOf } from '../../orders/steps.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { SagaStatus } from '../../saga/model/index.ts';
+import { hasCompensation } from '../../workflows/order-saga.ts';
+import { indented, plain, table } from '../terminal.ts';
+import type { Style, Terminal } from '../terminal.ts';
+import { keptHints } from './order-hints.ts';
+import { refundLines } from './refund-text.ts';
 
 const COLOURS: Readonly<Record<SagaStatus, Style>> = {
   processing: 'cyan',

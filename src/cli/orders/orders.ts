@@ -1,19 +1,19 @@
-import { OrderSagaError } from '../../client/index.js';
-import type { CallOptions, ListParams, Order, OrderSaga } from '../../client/index.js';
-import { changes, timeOf } from '../../client/order.js';
-import { isPaymentPending } from '../../orders/steps.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { Context } from '../command.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import { cancelAll } from './cancel-all.js';
-import type { CancelAllOptions } from './cancel-all.js';
-import { stuckCompensationHints } from './order-hints.js';
-import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.js';
-import { retryRefundHints } from './refund-text.js';
-import { apiFor, ask, callerOf, requireOperator } from './shop.js';
-import type { AsOperator } from './shop.js';
+import { OrderSagaError } from '../../client/index.ts';
+import type { CallOptions, ListParams, Order, OrderSaga } from '../../client/index.ts';
+import { changes, timeOf } from '../../client/order.ts';
+import { isPaymentPending } from '../../orders/steps.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { Context } from '../command.ts';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import { cancelAll } from './cancel-all.ts';
+import type { CancelAllOptions } from './cancel-all.ts';
+import { stuckCompensationHints } from './order-hints.ts';
+import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.ts';
+import { retryRefundHints } from './refund-text.ts';
+import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
+import type { AsOperator } from './shop.ts';
 
 /** `status`: shows an order. */
 export async function status(

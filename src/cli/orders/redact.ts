@@ -1,10 +1,10 @@
-import { orderPath } from '../../client/paths.js';
-import type { Context } from '../command.js';
-import { EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { noteNearUsers } from './near-users.js';
-import { apiFor, ask, asRejection, callerOf, listedOrders, requireOperator } from './shop.js';
-import type { AsOperator } from './shop.js';
+import { orderPath } from '../../client/paths.ts';
+import type { Context } from '../command.ts';
+import { EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { noteNearUsers } from './near-users.ts';
+import { apiFor, ask, asRejection, callerOf, listedOrders, requireOperator } from './shop.ts';
+import type { AsOperator } from './shop.ts';
 
 export interface RedactOptions extends AsOperator {
   readonly user: string;

@@ -1,16 +1,16 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { BEFORE_RESOLVE } from '../../client/advice.js';
-import { refundSaga } from '../../workflows/refund-saga.js';
-import { collectItems, minorUnits } from '../arguments.js';
-import { operatorOption, withJson, withKey } from '../command.js';
-import type { Run } from '../command.js';
-import { EXIT_CODES_HELP } from '../exit-codes.js';
-import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.js';
-import type { RefundActionOptions, RefundOptions } from './refunds.js';
-import { retryRefunds } from './retry-refunds.js';
-import type { RetryRefundOptions } from './retry-refunds.js';
-import type { AsOperator } from './shop.js';
+import { BEFORE_RESOLVE } from '../../client/advice.ts';
+import { refundSaga } from '../../workflows/refund-saga.ts';
+import { collectItems, minorUnits } from '../arguments.ts';
+import { operatorOption, withJson, withKey } from '../command.ts';
+import type { Run } from '../command.ts';
+import { EXIT_CODES_HELP } from '../exit-codes.ts';
+import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.ts';
+import type { RefundActionOptions, RefundOptions } from './refunds.ts';
+import { retryRefunds } from './retry-refunds.ts';
+import type { RetryRefundOptions } from './retry-refunds.ts';
+import type { AsOperator } from './shop.ts';
 
 /** The list is not called `refunds`, because one lost letter would then refund the order. */
 export function addRefundCommands(program: Command, run: Run): void {

@@ -1,14 +1,14 @@
-import { whyStuck } from '../../client/advice.js';
-import { hasResolve, refundInstruction } from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { actionOf, actorOf, money } from '../../client/order.js';
-import { unitsInWords } from '../../domain/items.js';
-import { isLeftToOperator } from '../../domain/refund-totals.js';
-import type { RefundState } from '../../domain/refund-totals.js';
-import type { RefundDocument, StepDocument } from '../../orders/documents.js';
-import { shellWord } from '../../util/shell-word.js';
-import { plain, table } from '../terminal.js';
-import type { Terminal } from '../terminal.js';
+import { whyStuck } from '../../client/advice.ts';
+import { hasResolve, refundInstruction } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { actionOf, actorOf, money } from '../../client/order.ts';
+import { unitsInWords } from '../../domain/items.ts';
+import { isLeftToOperator } from '../../domain/refund-totals.ts';
+import type { RefundState } from '../../domain/refund-totals.ts';
+import type { RefundDocument, StepDocument } from '../../orders/documents.ts';
+import { shellWord } from '../../util/shell-word.ts';
+import { plain, table } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
 
 const COLOURS = { pending: 'cyan', succeeded: 'green', failed: 'red' } as const;
 

@@ -1,23 +1,23 @@
-import { RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.js';
-import { refundInstruction, resolvesOf } from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import type { RefundResult } from '../../client/index.js';
-import { money } from '../../client/order.js';
-import { refundPath } from '../../client/paths.js';
-import { unitsInWords } from '../../domain/items.js';
-import type { OrderItem } from '../../domain/order.js';
-import type { RefundDocument, StepDocument } from '../../orders/documents.js';
-import type { Context } from '../command.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import type { Terminal } from '../terminal.js';
-import { keyedJson, withKey } from './keyed-options.js';
-import type { KeyedOptions } from './keyed-options.js';
-import { factsOf, printInstruction } from './after-resolve.js';
-import { paintedRefundStatus, refundLines, retryRefundHints, stuckLines } from './refund-text.js';
-import { apiFor, ask, callerOf, requireOperator } from './shop.js';
-import type { Api, AsOperator, OperatorAction } from './shop.js';
+import { RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.ts';
+import { refundInstruction, resolvesOf } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import type { RefundResult } from '../../client/index.ts';
+import { money } from '../../client/order.ts';
+import { refundPath } from '../../client/paths.ts';
+import { unitsInWords } from '../../domain/items.ts';
+import type { OrderItem } from '../../domain/order.ts';
+import type { RefundDocument, StepDocument } from '../../orders/documents.ts';
+import type { Context } from '../command.ts';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { keyedJson, withKey } from './keyed-options.ts';
+import type { KeyedOptions } from './keyed-options.ts';
+import { factsOf, printInstruction } from './after-resolve.ts';
+import { paintedRefundStatus, refundLines, retryRefundHints, stuckLines } from './refund-text.ts';
+import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
+import type { Api, AsOperator, OperatorAction } from './shop.ts';
 
 export interface RefundOptions extends KeyedOptions, AsOperator {
   /** Minor units. Default: all that remains. */

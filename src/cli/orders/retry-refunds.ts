@@ -1,15 +1,15 @@
-import { hasResolve } from '../../client/instructions.js';
-import { slugOf } from '../../client/errors.js';
-import { refundPath } from '../../client/paths.js';
-import type { RefundDocument } from '../../orders/documents.js';
-import type { Context } from '../command.js';
-import { EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import { settleRefund } from './refunds.js';
-import type { RefundActionOptions } from './refunds.js';
-import { apiFor, ask, asRejection, listedOrders, Rejection, requireOperator } from './shop.js';
-import type { Api } from './shop.js';
+import { hasResolve } from '../../client/instructions.ts';
+import { slugOf } from '../../client/errors.ts';
+import { refundPath } from '../../client/paths.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
+import type { Context } from '../command.ts';
+import { EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import { settleRefund } from './refunds.ts';
+import type { RefundActionOptions } from './refunds.ts';
+import { apiFor, ask, asRejection, listedOrders, Rejection, requireOperator } from './shop.ts';
+import type { Api } from './shop.ts';
 
 export interface RetryRefundOptions extends RefundActionOptions {
   readonly all?: true;

@@ -1,13 +1,13 @@
 /** Gives the commands a client, and turns its errors into messages and exit codes. */
-import { slugOf } from '../../client/errors.js';
-import { certificateProblem } from '../../client/fetching.js';
-import { OrderSaga, OrderSagaError } from '../../client/index.js';
-import type { ApiResponse, ListParams, Order } from '../../client/index.js';
-import { pause, retryAfterMs } from '../../client/timing.js';
-import type { Context } from '../command.js';
-import { credentialOf, findDeployment } from '../deployment.js';
-import type { Caller } from '../deployment.js';
-import { CommandFailure, EXIT } from '../exit-codes.js';
+import { slugOf } from '../../client/errors.ts';
+import { certificateProblem } from '../../client/fetching.ts';
+import { OrderSaga, OrderSagaError } from '../../client/index.ts';
+import type { ApiResponse, ListParams, Order } from '../../client/index.ts';
+import { pause, retryAfterMs } from '../../client/timing.ts';
+import type { Context } from '../command.ts';
+import { credentialOf, findDeployment } from '../deployment.ts';
+import type { Caller } from '../deployment.ts';
+import { CommandFailure, EXIT } from '../exit-codes.ts';
 
 export interface Api extends Pick<Context, 'terminal' | 'interrupted'> {
   readonly base: string;

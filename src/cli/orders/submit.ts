@@ -1,13 +1,13 @@
-import type { PlaceParams, PlaceResult } from '../../client/index.js';
-import type { Context } from '../command.js';
-import { EXIT } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { indented, plain } from '../terminal.js';
-import type { Terminal } from '../terminal.js';
-import { keyedJson, withKey } from './keyed-options.js';
-import type { KeyedOptions } from './keyed-options.js';
-import { paintedStatus, pendingPaymentLines } from './order-text.js';
-import { apiFor } from './shop.js';
+import type { PlaceParams, PlaceResult } from '../../client/index.ts';
+import type { Context } from '../command.ts';
+import { EXIT } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { indented, plain } from '../terminal.ts';
+import type { Terminal } from '../terminal.ts';
+import { keyedJson, withKey } from './keyed-options.ts';
+import type { KeyedOptions } from './keyed-options.ts';
+import { paintedStatus, pendingPaymentLines } from './order-text.ts';
+import { apiFor } from './shop.ts';
 
 export interface Submission extends KeyedOptions {
   readonly user: string;

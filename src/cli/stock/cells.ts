@@ -1,7 +1,7 @@
 /** How a stock file writes a SKU, and any cell that a spreadsheet must keep as text. */
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { escapeFormulas, unescapeFormulas } from '../formulas.js';
-import { ENCODING_ADVICE } from './text-file.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { escapeFormulas, unescapeFormulas } from '../formulas.ts';
+import { ENCODING_ADVICE } from './text-file.ts';
 
 /** What a spreadsheet makes of a long number, adds below a table or cannot decode. An apostrophe before it marks a real SKU. */
 const ARTEFACT =

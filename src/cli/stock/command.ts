@@ -1,14 +1,14 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { STOCK_LIMITS } from '../../domain/limits.js';
-import { integer, sku } from '../arguments.js';
-import { withJson } from '../command.js';
-import type { Run } from '../command.js';
-import type { ImportOptions } from './import.js';
-import type { SetOptions } from './stock.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
+import { integer, sku } from '../arguments.ts';
+import { withJson } from '../command.ts';
+import type { Run } from '../command.ts';
+import type { ImportOptions } from './import.ts';
+import type { SetOptions } from './stock.ts';
 
 export function addStockCommands(program: Command, run: Run): void {
-  const load = () => import('./stock.js');
+  const load = () => import('./stock.ts');
   const stocks = program
     .command('stock')
     .description('Read, set or import the stock of the bundled inventory service.')
@@ -75,7 +75,7 @@ With --available-column, rows without a count are skipped, and a negative count 
     )
     .action((file: string, options: ImportOptions) =>
       run(options, async (context) =>
-        (await import('./import.js')).importStock(context, file, options),
+        (await import('./import.ts')).importStock(context, file, options),
       ),
     );
 }

@@ -1,18 +1,18 @@
 /** Turns the rows of a stock file into counts. */
-import { STOCK_LIMITS } from '../../domain/limits.js';
-import type { Count } from '../../services/inventory/stock-import.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { skuIn, unwrapped } from './cells.js';
-import type { SkuCell } from './cells.js';
-import { createDoubtFinder } from './doubtful-rows.js';
-import { findingLines, shown } from './findings.js';
-import type { Finding } from './findings.js';
-import { checkShape, unevenRows } from './row-shape.js';
-import { columnName, readRows } from './spreadsheet.js';
-import type { Header, Row } from './spreadsheet.js';
-import type { Text } from './text-file.js';
-import { isNegative, noteSeparators, unitsIn, withoutMinus } from './units.js';
-import type { Separators } from './units.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
+import type { Count } from '../../services/inventory/stock-import.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { skuIn, unwrapped } from './cells.ts';
+import type { SkuCell } from './cells.ts';
+import { createDoubtFinder } from './doubtful-rows.ts';
+import { findingLines, shown } from './findings.ts';
+import type { Finding } from './findings.ts';
+import { checkShape, unevenRows } from './row-shape.ts';
+import { columnName, readRows } from './spreadsheet.ts';
+import type { Header, Row } from './spreadsheet.ts';
+import type { Text } from './text-file.ts';
+import { isNegative, noteSeparators, unitsIn, withoutMinus } from './units.ts';
+import type { Separators } from './units.ts';
 
 export interface TableOptions {
   readonly skuColumn?: string;

@@ -1,8 +1,8 @@
 /** Finds the rows that have the right number of cells, but may not mean what they are read as. */
-import { STOCK_LIMITS } from '../../domain/limits.js';
-import { unwrapped } from './cells.js';
-import type { Finding } from './findings.js';
-import type { Header, Row } from './spreadsheet.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
+import { unwrapped } from './cells.ts';
+import type { Finding } from './findings.ts';
+import type { Header, Row } from './spreadsheet.ts';
 
 /** A count as exports write it. A number with two decimals is more likely a price. */
 const COUNT = /^-?\d+(?:[.,]000)?$/;

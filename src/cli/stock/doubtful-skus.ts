@@ -1,9 +1,9 @@
 /** Finds the rows that would set a second SKU, while the SKU that was meant keeps its stock. */
-import { looseSpelling, plainSpelling, visibleSpelling } from '../../domain/spelling.js';
-import type { Stock } from '../../services/inventory/stock.js';
-import type { CountRow } from './counts.js';
-import type { Finding } from './findings.js';
-import { ENCODING_ADVICE } from './text-file.js';
+import { looseSpelling, plainSpelling, visibleSpelling } from '../../domain/spelling.ts';
+import type { Stock } from '../../services/inventory/stock.ts';
+import type { CountRow } from './counts.ts';
+import type { Finding } from './findings.ts';
+import { ENCODING_ADVICE } from './text-file.ts';
 
 type Known = ReadonlyMap<string, Stock>;
 

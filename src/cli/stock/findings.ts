@@ -1,4 +1,4 @@
-import { visibleSpelling } from '../../domain/spelling.js';
+import { visibleSpelling } from '../../domain/spelling.ts';
 
 /** An error or a warning about one row. */
 export interface Finding {

@@ -1,17 +1,17 @@
 /** `stock import`. */
-import type { Count, ImportResult } from '../../services/inventory/stock-import.js';
-import type { Stock } from '../../services/inventory/stock.js';
-import { reasonOf } from '../../util/reason-of.js';
-import type { Context } from '../command.js';
-import { EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { plain } from '../terminal.js';
-import type { Counts } from './counts.js';
-import { doubtfulSkus, unsetTwins } from './doubtful-skus.js';
-import { findingLines, MAX_SHOWN } from './findings.js';
-import { allStock, callInventory, inventoryOf } from './inventory.js';
-import { readStockFile } from './stock-file.js';
-import type { FileOptions } from './stock-file.js';
+import type { Count, ImportResult } from '../../services/inventory/stock-import.ts';
+import type { Stock } from '../../services/inventory/stock.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { Context } from '../command.ts';
+import { EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { plain } from '../terminal.ts';
+import type { Counts } from './counts.ts';
+import { doubtfulSkus, unsetTwins } from './doubtful-skus.ts';
+import { findingLines, MAX_SHOWN } from './findings.ts';
+import { allStock, callInventory, inventoryOf } from './inventory.ts';
+import { readStockFile } from './stock-file.ts';
+import type { FileOptions } from './stock-file.ts';
 
 export interface ImportOptions extends FileOptions {
   readonly dryRun?: boolean;

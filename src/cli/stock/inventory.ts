@@ -1,14 +1,14 @@
-import { parseConfig } from '../../platform/config.js';
-import type { Service } from '../../platform/config.js';
-import { callService } from '../../platform/downstream/client.js';
-import type { ServiceCall } from '../../platform/downstream/client.js';
-import type { Body } from '../../platform/downstream/response.js';
-import type { Stock } from '../../services/inventory/stock.js';
-import { reasonOf } from '../../util/reason-of.js';
-import type { Context } from '../command.js';
-import { findLocalStack, ignoredStackAdvice, isSet } from '../deployment.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
-import { USES } from '../used-settings.js';
+import { parseConfig } from '../../platform/config.ts';
+import type { Service } from '../../platform/config.ts';
+import { callService } from '../../platform/downstream/client.ts';
+import type { ServiceCall } from '../../platform/downstream/client.ts';
+import type { Body } from '../../platform/downstream/response.ts';
+import type { Stock } from '../../services/inventory/stock.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { Context } from '../command.ts';
+import { findLocalStack, ignoredStackAdvice, isSet } from '../deployment.ts';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
+import { USES } from '../used-settings.ts';
 
 const TIMEOUT_MS = 15_000;
 const IMPORT_TIMEOUT_MS = 80_000;

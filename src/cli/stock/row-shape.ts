@@ -1,7 +1,7 @@
 /** Checks that a row's cells are in the columns that the header names. */
-import { shown } from './findings.js';
-import type { Finding } from './findings.js';
-import type { Header, Row } from './spreadsheet.js';
+import { shown } from './findings.ts';
+import type { Finding } from './findings.ts';
+import type { Header, Row } from './spreadsheet.ts';
 
 /** A wrapped cell at the start of a text, up to its closing quote. A doubled quote does not close it. */
 const WRAPPED = /^="(?:[^"]|"")*"(?=,|$)/;

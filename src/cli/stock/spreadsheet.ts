@@ -2,8 +2,8 @@
 import { pipeline } from 'node:stream/promises';
 import { CsvError, Parser } from 'csv-parse';
 import { parse } from 'csv-parse/sync';
-import { unwrapped } from './cells.js';
-import type { Text } from './text-file.js';
+import { unwrapped } from './cells.ts';
+import type { Text } from './text-file.ts';
 
 export interface Row {
   /** The line on which it begins, from 1. */

@@ -1,12 +1,12 @@
 /** The file that `stock list` writes and `stock import` reads. */
 import { stringify } from 'csv-stringify/sync';
-import type { Stock } from '../../services/inventory/stock.js';
-import { NEEDS_QUOTES } from '../formulas.js';
-import { cellOf } from './cells.js';
-import { COLUMNS, COLUMNS_ADVICE, readCounts } from './counts.js';
-import type { Counts, TableOptions } from './counts.js';
-import { columnName, findHeader } from './spreadsheet.js';
-import { ENCODING_ADVICE, readText } from './text-file.js';
+import type { Stock } from '../../services/inventory/stock.ts';
+import { NEEDS_QUOTES } from '../formulas.ts';
+import { cellOf } from './cells.ts';
+import { COLUMNS, COLUMNS_ADVICE, readCounts } from './counts.ts';
+import type { Counts, TableOptions } from './counts.ts';
+import { columnName, findHeader } from './spreadsheet.ts';
+import { ENCODING_ADVICE, readText } from './text-file.ts';
 
 export interface FileOptions extends TableOptions {
   readonly encoding?: string;

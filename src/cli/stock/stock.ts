@@ -1,11 +1,11 @@
 /** `stock get`, `set` and `list`. */
-import type { Stock } from '../../services/inventory/stock.js';
-import type { Context } from '../command.js';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { allStock, callInventory, inventoryOf } from './inventory.js';
-import type { Inventory } from './inventory.js';
-import { stockCsv, stockTable } from './stock-file.js';
+import type { Stock } from '../../services/inventory/stock.ts';
+import type { Context } from '../command.ts';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { allStock, callInventory, inventoryOf } from './inventory.ts';
+import type { Inventory } from './inventory.ts';
+import { stockCsv, stockTable } from './stock-file.ts';
 
 export interface SetOptions {
   readonly available?: boolean;

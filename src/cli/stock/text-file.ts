@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/encoding.js';
-import { STOCK_LIMITS } from '../../domain/limits.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
 
 export const ENCODING_ADVICE =
   'Save the file as UTF-8, or pass the --encoding that it was saved in. On Windows, that depends on the language: windows-1250 for Czech or Polish, windows-1252 for French or German, and so on';

@@ -1,7 +1,7 @@
 /** How a stock file writes a count. */
-import { STOCK_LIMITS } from '../../domain/limits.js';
-import { shown } from './findings.js';
-import { ENCODING_ADVICE } from './text-file.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
+import { shown } from './findings.ts';
+import { ENCODING_ADVICE } from './text-file.ts';
 
 /** What the cells of a column prove. Each map has a sentence for each separator. */
 export interface Separators {

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
-import { rulesOutRefunds } from '../../domain/dispute.js';
-import type { Dispute } from '../../services/payment/adapter/provider.js';
-import type { Check } from './checks.js';
-import { rejectionOf } from './sandbox.js';
-import type { Sandbox, TestPayment } from './sandbox.js';
+import { rulesOutRefunds } from '../../domain/dispute.ts';
+import type { Dispute } from '../../services/payment/adapter/provider.ts';
+import type { Check } from './checks.ts';
+import { rejectionOf } from './sandbox.ts';
+import type { Sandbox, TestPayment } from './sandbox.ts';
 
 const aMinuteAgo = (): Date => new Date(Date.now() - 60_000);
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { rejectionOf } from './sandbox.js';
-import type { Sandbox, TestPayment } from './sandbox.js';
+import { rejectionOf } from './sandbox.ts';
+import type { Sandbox, TestPayment } from './sandbox.ts';
 
 export interface Check {
   readonly name: string;

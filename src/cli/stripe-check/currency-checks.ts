@@ -1,10 +1,10 @@
 /** Stripe's API repeats an amount without its unit, so only the Dashboard shows whether a conversion is right. */
 import type Stripe from 'stripe';
-import { formatMoney } from '../../domain/money.js';
-import { Rejected } from '../../services/payment/adapter/provider.js';
-import { translate } from '../../services/payment/stripe/errors.js';
-import type { Log } from '../../services/payment/stripe/errors.js';
-import type { Check } from './checks.js';
+import { formatMoney } from '../../domain/money.ts';
+import { Rejected } from '../../services/payment/adapter/provider.ts';
+import { translate } from '../../services/payment/stripe/errors.ts';
+import type { Log } from '../../services/payment/stripe/errors.ts';
+import type { Check } from './checks.ts';
 
 /** Each is worth a few dollars, in minor units by ISO 4217. */
 const AMOUNTS = { JPY: 1_000, ISK: 1_000, MGA: 2_000_000, HUF: 200_000, TWD: 20_000, KWD: 2_500 };

@@ -1,11 +1,11 @@
 /** A storefront's payment method works only once, unlike Stripe's test methods such as `pm_card_visa`. */
 import assert from 'node:assert/strict';
 import type Stripe from 'stripe';
-import { translate } from '../../services/payment/stripe/errors.js';
-import type { Log } from '../../services/payment/stripe/errors.js';
-import { requireStatus, RETURN_URL } from './checks.js';
-import type { Check } from './checks.js';
-import { rejectionOf } from './sandbox.js';
+import { translate } from '../../services/payment/stripe/errors.ts';
+import type { Log } from '../../services/payment/stripe/errors.ts';
+import { requireStatus, RETURN_URL } from './checks.ts';
+import type { Check } from './checks.ts';
+import { rejectionOf } from './sandbox.ts';
 
 export function methodChecks(stripe: Stripe, log: Log): readonly Check[] {
   async function newMethod(): Promise<{ paymentMethod: string }> {

@@ -1,8 +1,8 @@
 /** The calls that the checks share. They go through the payment service's own Stripe provider. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Rejected } from '../../services/payment/adapter/provider.js';
-import type { NewPayment, Provider } from '../../services/payment/adapter/provider.js';
+import { Rejected } from '../../services/payment/adapter/provider.ts';
+import type { NewPayment, Provider } from '../../services/payment/adapter/provider.ts';
 
 export type Sandbox = ReturnType<typeof createSandbox>;
 

@@ -1,21 +1,21 @@
 import { createInterface } from 'node:readline/promises';
-import { parseConfig } from '../../platform/config.js';
-import { InvalidRequest } from '../../services/payment/adapter/provider-errors.js';
-import { createStripeClient } from '../../services/payment/stripe/client.js';
-import { createStripeProvider } from '../../services/payment/stripe/provider.js';
-import { reasonOf } from '../../util/reason-of.js';
-import type { Context } from '../command.js';
-import { EXIT, usageError } from '../exit-codes.js';
-import type { ExitCode } from '../exit-codes.js';
-import { USES } from '../used-settings.js';
-import { changeChecks } from './change-checks.js';
-import { browserCheck, CHECKS } from './checks.js';
-import type { Check } from './checks.js';
-import { currencyChecks } from './currency-checks.js';
-import { methodChecks } from './method-checks.js';
-import { createSandbox } from './sandbox.js';
-import type { Sandbox } from './sandbox.js';
-import { tokenCheck } from './token-check.js';
+import { parseConfig } from '../../platform/config.ts';
+import { InvalidRequest } from '../../services/payment/adapter/provider-errors.ts';
+import { createStripeClient } from '../../services/payment/stripe/client.ts';
+import { createStripeProvider } from '../../services/payment/stripe/provider.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { Context } from '../command.ts';
+import { EXIT, usageError } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { USES } from '../used-settings.ts';
+import { changeChecks } from './change-checks.ts';
+import { browserCheck, CHECKS } from './checks.ts';
+import type { Check } from './checks.ts';
+import { currencyChecks } from './currency-checks.ts';
+import { methodChecks } from './method-checks.ts';
+import { createSandbox } from './sandbox.ts';
+import type { Sandbox } from './sandbox.ts';
+import { tokenCheck } from './token-check.ts';
 
 export interface StripeCheckOptions {
   readonly browser?: boolean;

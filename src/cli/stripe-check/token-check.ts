@@ -1,11 +1,11 @@
 /** A storefront pays with a ConfirmationToken. Stripe's test helper makes one without a browser. */
 import assert from 'node:assert/strict';
 import type Stripe from 'stripe';
-import { translate } from '../../services/payment/stripe/errors.js';
-import type { Log } from '../../services/payment/stripe/errors.js';
-import { requireStatus, RETURN_URL } from './checks.js';
-import type { Check } from './checks.js';
-import { rejectionOf } from './sandbox.js';
+import { translate } from '../../services/payment/stripe/errors.ts';
+import type { Log } from '../../services/payment/stripe/errors.ts';
+import { requireStatus, RETURN_URL } from './checks.ts';
+import type { Check } from './checks.ts';
+import { rejectionOf } from './sandbox.ts';
 
 export const tokenCheck = (stripe: Stripe, log: Log): Check => ({
   name: 'token',

@@ -1,9 +1,9 @@
-import { formatMoney } from '../../domain/money.js';
-import { shopOf } from '../shop.js';
-import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field, Result } from './confirm-dialog.js';
-import { CONFIRMED_FIRST } from './failure-text.js';
-import type { OrderDetails } from './use-order.js';
+import { formatMoney } from '../../domain/money.ts';
+import { shopOf } from '../shop.ts';
+import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
+import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
+import { CONFIRMED_FIRST } from './failure-text.ts';
+import type { OrderDetails } from './use-order.ts';
 
 export function CancelDialog(props: DialogProps) {
   const { orderId, amount, currency } = props.details.order;

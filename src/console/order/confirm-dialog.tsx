@@ -1,12 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { OrderSagaError } from '../../client/index.js';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { moneyStatement } from '../../domain/money-statement.js';
-import { Failure } from '../labels.js';
-import { pressOnce, SendButton } from '../send-button.js';
-import { failureText } from './failure-text.js';
-import type { OrderDetails } from './use-order.js';
+import { OrderSagaError } from '../../client/index.ts';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { moneyStatement } from '../../domain/money-statement.ts';
+import { Failure } from '../labels.tsx';
+import { pressOnce, SendButton } from '../send-button.tsx';
+import { failureText } from './failure-text.ts';
+import type { OrderDetails } from './use-order.ts';
 
 /** Says what has come of an action. The page asks again whenever the order changes. */
 export type Result = (details: OrderDetails) => string;

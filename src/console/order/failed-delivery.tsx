@@ -1,12 +1,12 @@
 /** What support staff need to see of a webhook that the shop has not accepted. */
 import { useState } from 'preact/hooks';
-import type { DeliveryDocument } from '../documents.js';
-import { Facts, Time } from '../labels.js';
-import { SendButton } from '../send-button.js';
-import { shopOf } from '../shop.js';
-import { tokenOf } from '../tokens.js';
-import type { Tokens } from '../tokens.js';
-import { failureText } from './failure-text.js';
+import type { DeliveryDocument } from '../documents.ts';
+import { Facts, Time } from '../labels.tsx';
+import { SendButton } from '../send-button.tsx';
+import { shopOf } from '../shop.ts';
+import { tokenOf } from '../tokens.tsx';
+import type { Tokens } from '../tokens.tsx';
+import { failureText } from './failure-text.ts';
 
 interface FailedDeliveryProps {
   readonly delivery: DeliveryDocument;

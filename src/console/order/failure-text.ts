@@ -1,7 +1,7 @@
 /** The API explains its problems to programmers, with routes and fields. These are the words for staff. */
-import { problemText, slugOf } from '../../client/errors.js';
-import { OrderSagaError } from '../../client/index.js';
-import { reasonOf } from '../../util/reason-of.js';
+import { problemText, slugOf } from '../../client/errors.ts';
+import { OrderSagaError } from '../../client/index.ts';
+import { reasonOf } from '../../util/reason-of.ts';
 
 export const CONFIRMED_FIRST =
   'The order was confirmed before it could be cancelled. To return the money, choose Refund.';

@@ -3,12 +3,12 @@ import {
   compensationInstruction,
   refundInstruction,
   resolvesOf,
-} from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { actorOf } from '../../client/order.js';
-import type { StepDocument } from '../documents.js';
-import { Time } from '../labels.js';
-import { compensationTitle, refundStepTitle } from './stuck.js';
+} from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { actorOf } from '../../client/order.ts';
+import type { StepDocument } from '../documents.ts';
+import { Time } from '../labels.tsx';
+import { compensationTitle, refundStepTitle } from './stuck.tsx';
 
 export function InstructionNotices(facts: OrderFacts) {
   const { order, refunds } = facts;

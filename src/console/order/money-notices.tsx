@@ -1,13 +1,13 @@
 /** What has happened to an order's money at the provider, and what to do about it. */
-import { disputeAdvice, keptAdvice, returnedAdvice } from '../../client/advice.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { refundPath } from '../../client/paths.js';
-import { rulesOutRefunds } from '../../domain/dispute.js';
-import { formatMoney } from '../../domain/money.js';
-import type { OrderDocument } from '../documents.js';
-import { Folded, Verbatim } from '../labels.js';
-import type { Stuck } from './stuck.js';
-import { reasonText } from './timeline.js';
+import { disputeAdvice, keptAdvice, returnedAdvice } from '../../client/advice.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { refundPath } from '../../client/paths.ts';
+import { rulesOutRefunds } from '../../domain/dispute.ts';
+import { formatMoney } from '../../domain/money.ts';
+import type { OrderDocument } from '../documents.ts';
+import { Folded, Verbatim } from '../labels.tsx';
+import type { Stuck } from './stuck.tsx';
+import { reasonText } from './timeline.ts';
 
 export function DisputeNotice({ order: { dispute, currency } }: { readonly order: OrderDocument }) {
   if (dispute === null) return null;

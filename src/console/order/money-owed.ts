@@ -1,6 +1,6 @@
-import { compensationInstruction, refundInstruction } from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { failedRefunds } from './money-notices.js';
+import { compensationInstruction, refundInstruction } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { failedRefunds } from './money-notices.tsx';
 
 const UNPAID_RESOLVE =
   'An operator has resolved a refund, and the provider does not show its money.';

@@ -1,30 +1,30 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { isOverdue } from '../../client/order.js';
-import { moneyStatement } from '../../domain/money-statement.js';
-import { formatMoney } from '../../domain/money.js';
-import { Failure, Status } from '../labels.js';
-import { canOperate, tokenOf } from '../tokens.js';
-import type { Tokens } from '../tokens.js';
-import { CancelDialog } from './cancel-dialog.js';
-import type { DialogProps, Result } from './confirm-dialog.js';
-import { FailedDelivery } from './failed-delivery.js';
-import { InstructionNotices } from './instruction-notices.js';
+import { isOverdue } from '../../client/order.ts';
+import { moneyStatement } from '../../domain/money-statement.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { Failure, Status } from '../labels.tsx';
+import { canOperate, tokenOf } from '../tokens.tsx';
+import type { Tokens } from '../tokens.tsx';
+import { CancelDialog } from './cancel-dialog.tsx';
+import type { DialogProps, Result } from './confirm-dialog.tsx';
+import { FailedDelivery } from './failed-delivery.tsx';
+import { InstructionNotices } from './instruction-notices.tsx';
 import {
   DisputeNotice,
   FailedRefundNotices,
   KeptNotice,
   ReturnedNotices,
-} from './money-notices.js';
-import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.js';
-import { RedactDialog } from './redact-dialog.js';
-import { RefundDialog } from './refund-dialog.js';
-import { refundableOf } from './refund-request.js';
-import { StuckDialog } from './stuck-dialog.js';
-import { OverdueNotice, stuckCompensations, StuckNotice, stuckRefundSteps } from './stuck.js';
-import type { Action, Stuck } from './stuck.js';
-import { timelineOf } from './timeline.js';
-import { useOrder } from './use-order.js';
+} from './money-notices.tsx';
+import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.tsx';
+import { RedactDialog } from './redact-dialog.tsx';
+import { RefundDialog } from './refund-dialog.tsx';
+import { refundableOf } from './refund-request.ts';
+import { StuckDialog } from './stuck-dialog.tsx';
+import { OverdueNotice, stuckCompensations, StuckNotice, stuckRefundSteps } from './stuck.tsx';
+import type { Action, Stuck } from './stuck.tsx';
+import { timelineOf } from './timeline.ts';
+import { useOrder } from './use-order.ts';
 
 interface OrderPageProps {
   readonly orderId: string;

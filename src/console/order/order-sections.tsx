@@ -1,13 +1,13 @@
 /** The read-only sections of an order's page. */
 import type { ComponentChildren } from 'preact';
-import type { OrderFacts } from '../../client/instructions.js';
-import { detailTexts, shopNameOf } from '../../client/order.js';
-import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.js';
-import { Facts, Folded, Time, Verbatim } from '../labels.js';
-import { LINKS } from '../route.js';
-import { unitsOf } from './returned-items.js';
-import { reasonText, stepName } from './timeline.js';
-import type { Entry } from './timeline.js';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { detailTexts, shopNameOf } from '../../client/order.ts';
+import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.ts';
+import { Facts, Folded, Time, Verbatim } from '../labels.tsx';
+import { LINKS } from '../route.ts';
+import { unitsOf } from './returned-items.tsx';
+import { reasonText, stepName } from './timeline.ts';
+import type { Entry } from './timeline.ts';
 
 interface OrderProps {
   readonly order: OrderDocument;

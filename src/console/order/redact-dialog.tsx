@@ -1,9 +1,9 @@
-import { isFinal } from '../../saga/model/index.js';
-import { shopOf } from '../shop.js';
-import { ConfirmDialog } from './confirm-dialog.js';
-import type { DialogProps, Result } from './confirm-dialog.js';
-import { moneyOwed } from './money-owed.js';
-import type { OrderDetails } from './use-order.js';
+import { isFinal } from '../../saga/model/index.ts';
+import { shopOf } from '../shop.ts';
+import { ConfirmDialog } from './confirm-dialog.tsx';
+import type { DialogProps, Result } from './confirm-dialog.tsx';
+import { moneyOwed } from './money-owed.ts';
+import type { OrderDetails } from './use-order.ts';
 
 export function RedactDialog(props: DialogProps) {
   const { token, details } = props;

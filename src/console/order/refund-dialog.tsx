@@ -1,23 +1,23 @@
 import { useState } from 'preact/hooks';
-import { OrderSagaError } from '../../client/index.js';
-import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.js';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { moneyStatement } from '../../domain/money-statement.js';
-import { formatMoney } from '../../domain/money.js';
-import { toMajorUnits, toMinorUnits } from '../amount.js';
-import { newKey, shopOf } from '../shop.js';
-import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field, Result } from './confirm-dialog.js';
+import { OrderSagaError } from '../../client/index.ts';
+import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { moneyStatement } from '../../domain/money-statement.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { toMajorUnits, toMinorUnits } from '../amount.ts';
+import { newKey, shopOf } from '../shop.ts';
+import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
+import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
 import {
   outcomeText,
   refundableOf,
   refundMadeBy,
   refundName,
   useKeptRequest,
-} from './refund-request.js';
-import type { RefundRequest } from './refund-request.js';
-import { itemCount, ReturnedItems } from './returned-items.js';
-import type { OrderDetails } from './use-order.js';
+} from './refund-request.ts';
+import type { RefundRequest } from './refund-request.ts';
+import { itemCount, ReturnedItems } from './returned-items.tsx';
+import type { OrderDetails } from './use-order.ts';
 
 /** A refund that takes longer is followed on the order's page. */
 const WAIT_SECONDS = 3;

@@ -1,10 +1,10 @@
 /** A refund that the console requests, and what has come of it. */
 import { useEffect, useState } from 'preact/hooks';
-import { rulesOutRefunds } from '../../domain/dispute.js';
-import { formatMoney } from '../../domain/money.js';
-import type { OrderDocument, RefundDocument } from '../documents.js';
-import { useSessionState } from '../session-state.js';
-import type { OrderDetails } from './use-order.js';
+import { rulesOutRefunds } from '../../domain/dispute.ts';
+import { formatMoney } from '../../domain/money.ts';
+import type { OrderDocument, RefundDocument } from '../documents.ts';
+import { useSessionState } from '../session-state.ts';
+import type { OrderDetails } from './use-order.ts';
 
 export interface RefundRequest {
   readonly key: string;

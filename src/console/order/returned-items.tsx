@@ -1,7 +1,7 @@
 /** The part of the refund dialog that chooses the units that go back into stock. */
 import { useState } from 'preact/hooks';
-import type { OrderDocument } from '../documents.js';
-import { Verbatim } from '../labels.js';
+import type { OrderDocument } from '../documents.ts';
+import { Verbatim } from '../labels.tsx';
 
 type Items = OrderDocument['items'];
 

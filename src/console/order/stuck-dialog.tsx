@@ -1,19 +1,19 @@
 import { useState } from 'preact/hooks';
-import { BEFORE_LIFT, BEFORE_RESOLVE, RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.js';
-import { resolvesOf } from '../../client/instructions.js';
-import { actorOf } from '../../client/order.js';
-import { refundPath } from '../../client/paths.js';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { isHold, moneyStatement } from '../../domain/money-statement.js';
-import type { RefundDocument } from '../../orders/documents.js';
-import type { Intervention } from '../../saga/model/index.js';
-import { shopOf } from '../shop.js';
-import { ConfirmDialog, WhoField } from './confirm-dialog.js';
-import type { DialogProps, Field, Result } from './confirm-dialog.js';
-import { failedRefunds, keptMoney } from './money-notices.js';
-import { stuckCompensations, stuckRefundSteps } from './stuck.js';
-import type { Action, Stuck } from './stuck.js';
-import type { OrderDetails } from './use-order.js';
+import { BEFORE_LIFT, BEFORE_RESOLVE, RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.ts';
+import { resolvesOf } from '../../client/instructions.ts';
+import { actorOf } from '../../client/order.ts';
+import { refundPath } from '../../client/paths.ts';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { isHold, moneyStatement } from '../../domain/money-statement.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
+import type { Intervention } from '../../saga/model/index.ts';
+import { shopOf } from '../shop.ts';
+import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
+import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
+import { failedRefunds, keptMoney } from './money-notices.tsx';
+import { stuckCompensations, stuckRefundSteps } from './stuck.tsx';
+import type { Action, Stuck } from './stuck.tsx';
+import type { OrderDetails } from './use-order.ts';
 
 interface StuckDialogProps extends DialogProps {
   /** What was stuck when the dialog opened. */

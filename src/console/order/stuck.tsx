@@ -4,16 +4,16 @@ import {
   overdueAdvice,
   stoppedAdvice,
   whyStuck,
-} from '../../client/advice.js';
-import { compensationDue, hasResolve } from '../../client/instructions.js';
-import type { OrderFacts } from '../../client/instructions.js';
-import { paymentWarning } from '../../domain/money-statement.js';
-import { formatMoney } from '../../domain/money.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { Intervention } from '../../saga/model/index.js';
-import type { OrderDocument, RefundDocument, StepDocument } from '../documents.js';
-import { Folded, Time } from '../labels.js';
-import { compensationName } from './timeline.js';
+} from '../../client/advice.ts';
+import { compensationDue, hasResolve } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { paymentWarning } from '../../domain/money-statement.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { Intervention } from '../../saga/model/index.ts';
+import type { OrderDocument, RefundDocument, StepDocument } from '../documents.ts';
+import { Folded, Time } from '../labels.tsx';
+import { compensationName } from './timeline.ts';
 
 export type Action = Intervention['action'];
 

@@ -1,18 +1,18 @@
 /** Puts everything that happened to an order into one list. */
-import { causeText, shopNameOf, verbsOf } from '../../client/order.js';
-import { declaredNameOf, isShopStep } from '../../domain/added-steps.js';
-import { rulesOutRefunds } from '../../domain/dispute.js';
-import { unitsInWords } from '../../domain/items.js';
-import { formatMoney } from '../../domain/money.js';
-import { reportsRejection } from '../../domain/rejections.js';
-import { isFinal } from '../../saga/model/index.js';
-import { orderSaga } from '../../workflows/order-saga.js';
+import { causeText, shopNameOf, verbsOf } from '../../client/order.ts';
+import { declaredNameOf, isShopStep } from '../../domain/added-steps.ts';
+import { rulesOutRefunds } from '../../domain/dispute.ts';
+import { unitsInWords } from '../../domain/items.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { reportsRejection } from '../../domain/rejections.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import { orderSaga } from '../../workflows/order-saga.ts';
 import type {
   DeliveryDocument,
   OrderDocument,
   RefundDocument,
   StepDocument,
-} from '../documents.js';
+} from '../documents.ts';
 
 export type Tone = 'good' | 'bad' | 'busy' | 'calm';
 

@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
-import { orderPath } from '../../client/paths.js';
-import type { CallOptions } from '../../client/types.js';
-import { isFinal } from '../../saga/model/index.js';
-import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.js';
-import { shopOf } from '../shop.js';
-import { usePolled } from '../use-polled.js';
-import type { Polled } from '../use-polled.js';
-import { useWhileVisible } from '../while-visible.js';
+import { orderPath } from '../../client/paths.ts';
+import type { CallOptions } from '../../client/types.ts';
+import { isFinal } from '../../saga/model/index.ts';
+import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.ts';
+import { shopOf } from '../shop.ts';
+import { usePolled } from '../use-polled.ts';
+import type { Polled } from '../use-polled.ts';
+import { useWhileVisible } from '../while-visible.ts';
 
 const REFRESH_MS = 5_000;
 const PENDING_REFRESH_MS = 2_000;

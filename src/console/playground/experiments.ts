@@ -1,4 +1,4 @@
-import { shopOf } from '../shop.js';
+import { shopOf } from '../shop.ts';
 
 /** A fault to inject into the bundled services. */
 export interface Fault {

@@ -1,7 +1,7 @@
-import { problemText, slugOf } from '../../client/errors.js';
-import { newKey, shopOf } from '../shop.js';
-import { setFault } from './experiments.js';
-import type { Experiment } from './experiments.js';
+import { problemText, slugOf } from '../../client/errors.ts';
+import { newKey, shopOf } from '../shop.ts';
+import { setFault } from './experiments.ts';
+import type { Experiment } from './experiments.ts';
 
 /** The API's default. An order that takes longer is followed on its page. */
 const WAIT_SECONDS = 10;

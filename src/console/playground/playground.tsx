@@ -1,15 +1,15 @@
 /** Places test orders, makes the bundled services fail, and shows the results. */
 import { useState } from 'preact/hooks';
-import { reasonOf } from '../../util/reason-of.js';
-import { Failure, Time } from '../labels.js';
-import { OrderPage } from '../order/order-page.js';
-import { Card } from '../order/order-sections.js';
-import { shopOf } from '../shop.js';
-import { canSetFaults, tokenOf } from '../tokens.js';
-import type { Tokens } from '../tokens.js';
-import { usePolled } from '../use-polled.js';
-import { clearFaults } from './experiments.js';
-import { PlaceOrder } from './place-order.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import { Failure, Time } from '../labels.tsx';
+import { OrderPage } from '../order/order-page.tsx';
+import { Card } from '../order/order-sections.tsx';
+import { shopOf } from '../shop.ts';
+import { canSetFaults, tokenOf } from '../tokens.tsx';
+import type { Tokens } from '../tokens.tsx';
+import { usePolled } from '../use-polled.ts';
+import { clearFaults } from './experiments.ts';
+import { PlaceOrder } from './place-order.tsx';
 
 const REFRESH_MS = 2_000;
 

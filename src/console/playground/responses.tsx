@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { timeOf } from '../../client/order.js';
-import { LINKS } from '../route.js';
-import type { Attempt } from './placing.js';
+import { timeOf } from '../../client/order.ts';
+import { LINKS } from '../route.ts';
+import type { Attempt } from './placing.ts';
 
 interface ResponsesProps {
   /** The attempts, newest first. */

@@ -1,4 +1,4 @@
-import { execute } from '../process/exec.js';
+import { execute } from '../process/exec.ts';
 
 /** The account that Postgres runs as if the launcher is root. Postgres does not run as root. */
 export interface Account {

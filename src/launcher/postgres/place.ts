@@ -11,10 +11,10 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { exists } from '../exists.js';
-import { canReach, postgresAccount } from './account.js';
-import type { Account } from './account.js';
-import { copyBinaries, installedPostgres, isComplete } from './binaries.js';
+import { exists } from '../exists.ts';
+import { canReach, postgresAccount } from './account.ts';
+import type { Account } from './account.ts';
+import { copyBinaries, installedPostgres, isComplete } from './binaries.ts';
 
 /** Holds the cluster if root starts the stack in a folder that the Postgres account cannot enter. */
 const OUTSIDE_ROOT = '/var/lib/order-saga';

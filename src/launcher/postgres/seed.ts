@@ -1,5 +1,5 @@
-import { commandPool } from '../../platform/postgres/pool.js';
-import { seedStock } from '../../services/inventory/stock.js';
+import { commandPool } from '../../platform/postgres/pool.ts';
+import { seedStock } from '../../services/inventory/stock.ts';
 
 /** The demo SKUs: one with plenty of stock, one with a single item to race for, and one sold out. */
 const STOCK = { DEFAULT: 1_000_000, LOW: 1, 'SOLD-OUT': 0 };

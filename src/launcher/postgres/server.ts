@@ -3,13 +3,13 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { startChild } from '../process/child.js';
-import type { Child } from '../process/child.js';
-import { execute } from '../process/exec.js';
-import { startFailure, waitForStart } from '../process/readiness.js';
-import { removeStaleLock } from './lock.js';
-import { chownTo, passwordFile, placeCluster } from './place.js';
-import type { Cluster } from './place.js';
+import { startChild } from '../process/child.ts';
+import type { Child } from '../process/child.ts';
+import { execute } from '../process/exec.ts';
+import { startFailure, waitForStart } from '../process/readiness.ts';
+import { removeStaleLock } from './lock.ts';
+import { chownTo, passwordFile, placeCluster } from './place.ts';
+import type { Cluster } from './place.ts';
 
 /** How long to wait for the child processes of a killed server to exit. They notice its death within a second. */
 const OLD_SERVER_TIMEOUT_MS = 15_000;

@@ -1,4 +1,4 @@
-import type { Child } from './child.js';
+import type { Child } from './child.ts';
 
 /** pino's level of a fatal line. */
 const FATAL = 60;

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { execute } from './exec.js';
+import { execute } from './exec.ts';
 
 /**
  * A process's start time, in the system's own unit. Pids are reused, but a pid and a start time identify one process.

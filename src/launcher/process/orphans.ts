@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { temporalDatabase } from '../data-folder.js';
-import { readStack, removeStack, PROCESSES } from '../stack-file.js';
-import type { ProcessName, Stack } from '../stack-file.js';
-import { hasArguments, startTimeOf } from './identity.js';
+import { temporalDatabase } from '../data-folder.ts';
+import { readStack, removeStack, PROCESSES } from '../stack-file.ts';
+import type { ProcessName, Stack } from '../stack-file.ts';
+import { hasArguments, startTimeOf } from './identity.ts';
 
 /** How long an orphan may drain before it is killed. */
 const GRACE_MS = 20_000;

@@ -1,7 +1,7 @@
 /** Waits for a child process to be ready, and explains why it is not. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Child } from './child.js';
-import { exitReason } from './exit-reason.js';
+import type { Child } from './child.ts';
+import { exitReason } from './exit-reason.ts';
 
 /** A process listens within two seconds on an idle machine, and within ten on a loaded one. Postgres may replay its WAL first. */
 export const START_TIMEOUT_MS = 90_000;

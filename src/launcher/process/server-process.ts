@@ -1,6 +1,6 @@
-import { startChild } from './child.js';
-import type { Child } from './child.js';
-import { START_TIMEOUT_MS, waitForUrl } from './readiness.js';
+import { startChild } from './child.ts';
+import type { Child } from './child.ts';
+import { START_TIMEOUT_MS, waitForUrl } from './readiness.ts';
 
 /** A process that never listened has nothing to drain. */
 const STOP_GRACE_MS = 2_000;

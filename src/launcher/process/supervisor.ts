@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reasonOf } from '../../util/reason-of.js';
-import type { ProcessName } from '../stack-file.js';
-import type { Child, Exit } from './child.js';
-import { exitReason } from './exit-reason.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { ProcessName } from '../stack-file.ts';
+import type { Child, Exit } from './child.ts';
+import { exitReason } from './exit-reason.ts';
 
 /** The delay is short enough for a quick recovery, and long enough that a crash loop uses little CPU. */
 const RESTART_DELAY_MS = 1_000;

@@ -1,9 +1,9 @@
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isExecutable, run } from '../process/exec.js';
-import type { TemporalCliOptions } from './cli-options.js';
-import { versionsOf } from './cli-version.js';
-import { withProgress } from './progress.js';
+import { isExecutable, run } from '../process/exec.ts';
+import type { TemporalCliOptions } from './cli-options.ts';
+import { versionsOf } from './cli-version.ts';
+import { withProgress } from './progress.ts';
 
 /** The pinned and tested release, with server 1.32.0 and Web UI 2.54.1. */
 export const CLI_VERSION = '1.9.1';

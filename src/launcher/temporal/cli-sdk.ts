@@ -3,12 +3,12 @@ import { createRequire } from 'node:module';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { scriptUrl } from '../entry-points.js';
-import { exists } from '../exists.js';
-import { isExecutable, run } from '../process/exec.js';
-import type { TemporalCliOptions } from './cli-options.js';
-import { CLI_VERSION } from './cli-pypi.js';
-import { withProgress } from './progress.js';
+import { scriptUrl } from '../entry-points.ts';
+import { exists } from '../exists.ts';
+import { isExecutable, run } from '../process/exec.ts';
+import type { TemporalCliOptions } from './cli-options.ts';
+import { CLI_VERSION } from './cli-pypi.ts';
+import { withProgress } from './progress.ts';
 
 /**
  * How long the SDK's download may take to begin. A blocked download usually fails at once, but a firewall that drops

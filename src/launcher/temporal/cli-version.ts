@@ -1,5 +1,5 @@
-import { run } from '../process/exec.js';
-import type { OldestServer } from './cli-options.js';
+import { run } from '../process/exec.ts';
+import type { OldestServer } from './cli-options.ts';
 
 export interface CliVersions {
   /** The CLI's own version. It is not reliable: a build from source, such as conda-forge's, reports `0.0.0-DEV`. */

@@ -1,9 +1,9 @@
 /** Temporal does not support downgrades, so each database has a file with the newest server that opened it. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { olderLog } from '../data-folder.js';
-import { exists } from '../exists.js';
-import type { OldestServer } from './cli-options.js';
-import { compareVersions, isVersion, serverVersionsIn } from './cli-version.js';
+import { olderLog } from '../data-folder.ts';
+import { exists } from '../exists.ts';
+import type { OldestServer } from './cli-options.ts';
+import { compareVersions, isVersion, serverVersionsIn } from './cli-version.ts';
 
 /** No database without a version file was written by an older server than this. */
 const OLDEST_UNRECORDED = '1.32.0';

@@ -1,6 +1,6 @@
 import { chmod } from 'node:fs/promises';
-import { exists } from '../exists.js';
-import { versionFile } from './database-version.js';
+import { exists } from '../exists.ts';
+import { versionFile } from './database-version.ts';
 
 /**
  * Lets only their owner read a database's files, which hold the histories of all orders. SQLite gives the database's

@@ -7,8 +7,8 @@
 import { join } from 'node:path';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
-import { reasonOf } from '../../util/reason-of.js';
-import { exists } from '../exists.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import { exists } from '../exists.ts';
 
 const [, , downloadDir = '', version = ''] = process.argv;
 Runtime.install({ logger: new DefaultLogger('ERROR') });

@@ -1,13 +1,13 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
-import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.js';
-import { exists } from '../exists.js';
-import { acceptsConnections } from '../ports.js';
-import { startChild } from '../process/child.js';
-import type { Child } from '../process/child.js';
-import { startFailure, waitForStart } from '../process/readiness.js';
-import { hasServerFlag, versionsOf } from './cli-version.js';
-import { oldestServerFor, recordServer, unfinishedMark, versionFile } from './database-version.js';
-import { makePrivate } from './private-database.js';
+import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.ts';
+import { exists } from '../exists.ts';
+import { acceptsConnections } from '../ports.ts';
+import { startChild } from '../process/child.ts';
+import type { Child } from '../process/child.ts';
+import { startFailure, waitForStart } from '../process/readiness.ts';
+import { hasServerFlag, versionsOf } from './cli-version.ts';
+import { oldestServerFor, recordServer, unfinishedMark, versionFile } from './database-version.ts';
+import { makePrivate } from './private-database.ts';
 
 /** A clean shutdown takes about a second. A kill loses no data, because the database has a WAL. */
 const STOP_GRACE_MS = 10_000;

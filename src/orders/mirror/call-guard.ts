@@ -3,18 +3,18 @@
  *
  * The guard runs in the worker, because the payment service knows nothing of what operators have decided.
  */
-import { FAILURES, HELD_BECAUSE } from '../../domain/failures.js';
-import { refundsThatStop, refundUnder } from '../../domain/money-facts.js';
-import { isOnlyHeld } from '../../domain/money-statement.js';
-import { heldAt } from '../../domain/resolve-covers.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { whyNotSent } from '../refund-documents.js';
-import type { HeldCallStore, MoneyCall } from '../store/held-calls.js';
-import type { OrderRow } from '../store/order-rows.js';
-import type { MirrorState, PaymentStore } from '../store/payments.js';
-import { moneyStepOf, toOwnRefund } from '../store/refund-rows.js';
-import type { RefundRow } from '../store/refund-rows.js';
-import type { PaymentUpdates } from './payment-updates.js';
+import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
+import { refundsThatStop, refundUnder } from '../../domain/money-facts.ts';
+import { isOnlyHeld } from '../../domain/money-statement.ts';
+import { heldAt } from '../../domain/resolve-covers.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { whyNotSent } from '../refund-documents.ts';
+import type { HeldCallStore, MoneyCall } from '../store/held-calls.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import type { MirrorState, PaymentStore } from '../store/payments.ts';
+import { moneyStepOf, toOwnRefund } from '../store/refund-rows.ts';
+import type { RefundRow } from '../store/refund-rows.ts';
+import type { PaymentUpdates } from './payment-updates.ts';
 
 /** The request has just read the payment, so a first attempt within this time does not. */
 const FRESH_MS = 3_000;

@@ -1,17 +1,17 @@
 /** Reads a slow order's payment before its commit, because the notification of a refund or a dispute can be lost. */
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf, withView } from '../../domain/money-facts.js';
-import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
-import { readOf } from '../../domain/outdated-view.js';
-import type { PaymentView } from '../../domain/payment-contract.js';
-import type { Service } from '../../platform/config.js';
-import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.js';
-import type { Orders } from '../bind-orders.js';
-import { readPayment } from '../read-payment.js';
-import type { OrderRow } from '../store/order-rows.js';
-import type { MirrorState } from '../store/payments.js';
-import { toOwnRefund } from '../store/refund-rows.js';
-import type { PaymentMirror } from './payment-mirror.js';
+import { paymentStepOf, withView } from '../../domain/money-facts.ts';
+import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.ts';
+import { readOf } from '../../domain/outdated-view.ts';
+import type { PaymentView } from '../../domain/payment-contract.ts';
+import type { Service } from '../../platform/config.ts';
+import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';
+import type { Orders } from '../bind-orders.ts';
+import { readPayment } from '../read-payment.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import type { MirrorState } from '../store/payments.ts';
+import { toOwnRefund } from '../store/refund-rows.ts';
+import type { PaymentMirror } from './payment-mirror.ts';
 
 /** People do not refund or dispute a payment this soon, so a quick order needs no read. */
 const QUICK_MS = 5_000;

@@ -6,21 +6,21 @@
  */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { dueOfCompensation, duesOfRefunds } from '../../domain/held-resolves.js';
-import type { Due } from '../../domain/held-resolves.js';
-import { paymentStepOf, resolveOf } from '../../domain/money-facts.js';
-import type { Hold } from '../../domain/money-facts.js';
-import { termsFor } from '../../domain/resolve-terms.js';
-import type { ResolveTerms } from '../../domain/resolve-terms.js';
-import { inTransaction } from '../../saga/postgres/index.js';
-import type { Orders } from '../bind-orders.js';
-import type { Refunds } from '../bind-refunds.js';
-import { stepOfCall } from '../store/held-calls.js';
-import type { HeldCall, HeldCallStore, MoneyCall } from '../store/held-calls.js';
-import type { OrderRow } from '../store/order-rows.js';
-import type { PaymentStore } from '../store/payments.js';
-import { toOwnRefund } from '../store/refund-rows.js';
-import type { RefundStore } from '../store/refunds.js';
+import { dueOfCompensation, duesOfRefunds } from '../../domain/held-resolves.ts';
+import type { Due } from '../../domain/held-resolves.ts';
+import { paymentStepOf, resolveOf } from '../../domain/money-facts.ts';
+import type { Hold } from '../../domain/money-facts.ts';
+import { termsFor } from '../../domain/resolve-terms.ts';
+import type { ResolveTerms } from '../../domain/resolve-terms.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
+import type { Orders } from '../bind-orders.ts';
+import type { Refunds } from '../bind-refunds.ts';
+import { stepOfCall } from '../store/held-calls.ts';
+import type { HeldCall, HeldCallStore, MoneyCall } from '../store/held-calls.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import type { PaymentStore } from '../store/payments.ts';
+import { toOwnRefund } from '../store/refund-rows.ts';
+import type { RefundStore } from '../store/refunds.ts';
 
 interface HeldResolveDependencies {
   readonly pool: pg.Pool;

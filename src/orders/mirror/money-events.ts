@@ -1,13 +1,13 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { isLive, refundsToJoin } from '../../domain/money-facts.js';
-import type { OtherRefund } from '../../domain/order-money.js';
-import { documentOfRow } from '../documents.js';
-import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.js';
-import { documentOfReported, refundDocuments } from '../refund-documents.js';
-import type { OrderRow } from '../store/order-rows.js';
-import type { Announced, NewEvent } from '../store/payments.js';
-import { toOwnRefund } from '../store/refund-rows.js';
-import type { RefundRow } from '../store/refund-rows.js';
+import { isLive, refundsToJoin } from '../../domain/money-facts.ts';
+import type { OtherRefund } from '../../domain/order-money.ts';
+import { documentOfRow } from '../documents.ts';
+import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.ts';
+import { documentOfReported, refundDocuments } from '../refund-documents.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import type { Announced, NewEvent } from '../store/payments.ts';
+import { toOwnRefund } from '../store/refund-rows.ts';
+import type { RefundRow } from '../store/refund-rows.ts';
 
 interface Topic {
   readonly subject: string;

@@ -1,26 +1,26 @@
 /** Stores the payment service's view with an order, together with everything that follows from it. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { withView } from '../../domain/money-facts.js';
-import type { PaymentRecord, Settlement } from '../../domain/money-facts.js';
-import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.js';
-import type { CancelCause } from '../../domain/money-gone.js';
-import { readOf } from '../../domain/outdated-view.js';
-import type { PaymentView } from '../../domain/payment-contract.js';
-import { whyOwedAgain } from '../../domain/resolve-covers.js';
-import type { Intervention, Limits } from '../../saga/model/index.js';
-import { inTransaction } from '../../saga/postgres/index.js';
-import type { RefundDocument, TemporalUi } from '../documents.js';
-import { moneyChanges, refundsEnded } from '../metrics.js';
-import { refundDocuments } from '../refund-documents.js';
-import { withoutRefund, withPayment } from '../store/order-rows.js';
-import type { OrderRow } from '../store/order-rows.js';
-import { createPaymentStore } from '../store/payments.js';
-import type { MirrorState, NewEvent } from '../store/payments.js';
-import { toOwnRefund } from '../store/refund-rows.js';
-import type { RefundRow } from '../store/refund-rows.js';
-import { createRefundStore } from '../store/refunds.js';
-import { moneyEvents, settledEvent } from './money-events.js';
+import { withView } from '../../domain/money-facts.ts';
+import type { PaymentRecord, Settlement } from '../../domain/money-facts.ts';
+import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.ts';
+import type { CancelCause } from '../../domain/money-gone.ts';
+import { readOf } from '../../domain/outdated-view.ts';
+import type { PaymentView } from '../../domain/payment-contract.ts';
+import { whyOwedAgain } from '../../domain/resolve-covers.ts';
+import type { Intervention, Limits } from '../../saga/model/index.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
+import type { RefundDocument, TemporalUi } from '../documents.ts';
+import { moneyChanges, refundsEnded } from '../metrics.ts';
+import { refundDocuments } from '../refund-documents.ts';
+import { withoutRefund, withPayment } from '../store/order-rows.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import { createPaymentStore } from '../store/payments.ts';
+import type { MirrorState, NewEvent } from '../store/payments.ts';
+import { toOwnRefund } from '../store/refund-rows.ts';
+import type { RefundRow } from '../store/refund-rows.ts';
+import { createRefundStore } from '../store/refunds.ts';
+import { moneyEvents, settledEvent } from './money-events.ts';
 
 type Resolver = Omit<Intervention, 'action' | 'at'>;
 

@@ -1,27 +1,27 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf } from '../../domain/money-facts.js';
-import type { PartialCapture } from '../../domain/partial-capture.js';
-import type { NextAction } from '../../domain/payment.js';
-import { followsOwnCall, termsOf } from '../../domain/resolve-terms.js';
-import type { Service } from '../../platform/config.js';
+import { paymentStepOf } from '../../domain/money-facts.ts';
+import type { PartialCapture } from '../../domain/partial-capture.ts';
+import type { NextAction } from '../../domain/payment.ts';
+import { followsOwnCall, termsOf } from '../../domain/resolve-terms.ts';
+import type { Service } from '../../platform/config.ts';
 import {
   isLastingFailure,
   isPermanentFailure,
   ReadFailed,
-} from '../../platform/downstream/charges.js';
-import { isSettled } from '../../saga/model/index.js';
-import type { SagaRef } from '../../saga/model/index.js';
-import type { Orders } from '../bind-orders.js';
-import type { Refunds } from '../bind-refunds.js';
-import { readPayment } from '../read-payment.js';
-import { isPaymentKnown, waitingStepOf } from '../steps.js';
-import type { OrderRow } from '../store/order-rows.js';
-import { toOwnRefund } from '../store/refund-rows.js';
-import type { RefundRow } from '../store/refund-rows.js';
-import type { RefundStore } from '../store/refunds.js';
-import type { HeldResolves } from './held-resolves.js';
-import { reportFailedLater } from './payment-mirror.js';
-import type { PaymentMirror } from './payment-mirror.js';
+} from '../../platform/downstream/charges.ts';
+import { isSettled } from '../../saga/model/index.ts';
+import type { SagaRef } from '../../saga/model/index.ts';
+import type { Orders } from '../bind-orders.ts';
+import type { Refunds } from '../bind-refunds.ts';
+import { readPayment } from '../read-payment.ts';
+import { isPaymentKnown, waitingStepOf } from '../steps.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import { toOwnRefund } from '../store/refund-rows.ts';
+import type { RefundRow } from '../store/refund-rows.ts';
+import type { RefundStore } from '../store/refunds.ts';
+import type { HeldResolves } from './held-resolves.ts';
+import { reportFailedLater } from './payment-mirror.ts';
+import type { PaymentMirror } from './payment-mirror.ts';
 
 export interface PaymentUpdateDependencies {
   readonly payment: Service;

@@ -1,13 +1,13 @@
 /** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
 import pg from 'pg';
-import type { Attention } from '../../domain/attention.js';
-import { WORKFLOW_NOTE } from '../../saga/internal/index.js';
-import { ATTEMPT_OVERHEAD_MS, isFinal, stepOf, waitDeadlineMs } from '../../saga/model/index.js';
-import type { Limits, SagaDefinition } from '../../saga/model/index.js';
-import type { SagaRow } from '../../saga/postgres/index.js';
-import { hasCompensation, orderSaga } from '../../workflows/order-saga.js';
-import { refundSaga } from '../../workflows/refund-saga.js';
-import { PLAN } from './plan.js';
+import type { Attention } from '../../domain/attention.ts';
+import { WORKFLOW_NOTE } from '../../saga/internal/index.ts';
+import { ATTEMPT_OVERHEAD_MS, isFinal, stepOf, waitDeadlineMs } from '../../saga/model/index.ts';
+import type { Limits, SagaDefinition } from '../../saga/model/index.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
+import { hasCompensation, orderSaga } from '../../workflows/order-saga.ts';
+import { refundSaga } from '../../workflows/refund-saga.ts';
+import { PLAN } from './plan.ts';
 
 /** The time that a workflow gets, beyond the deadlines of its calls, to run its tasks and store its progress. */
 const MARGIN_MS = 15_000;

@@ -1,5 +1,5 @@
 /** Maps an object's fields to table columns. The column list, the insert and the read all derive from one map. */
-import type { Columns } from '../../saga/postgres/index.js';
+import type { Columns } from '../../saga/postgres/index.ts';
 
 /** How one field is stored. */
 export interface Column<Value> {

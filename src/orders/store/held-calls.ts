@@ -1,8 +1,8 @@
 /** The SQL of what keeps a call that returns money from being sent: a held resolve, or an old last attempt. */
 import type pg from 'pg';
-import type { Hold } from '../../domain/money-facts.js';
-import { IS_LIVE, prepared } from '../../saga/internal/index.js';
-import type { Queryable } from '../../util/queryable.js';
+import type { Hold } from '../../domain/money-facts.ts';
+import { IS_LIVE, prepared } from '../../saga/internal/index.ts';
+import type { Queryable } from '../../util/queryable.ts';
 
 /** The compensation of an order's payment, or the step `refund` of one of its refunds. */
 export interface MoneyCall {

@@ -1,11 +1,11 @@
 /** What `doctor` reads of the open orders of all tenants. */
 import type pg from 'pg';
-import { failingCallsOf } from '../../domain/failing-calls.js';
-import type { FailingCall } from '../../domain/failing-calls.js';
-import { notedStepsOf } from '../steps.js';
-import type { NotedRow } from '../steps.js';
-import { isOpen } from './attention.js';
-import { PLAN } from './plan.js';
+import { failingCallsOf } from '../../domain/failing-calls.ts';
+import type { FailingCall } from '../../domain/failing-calls.ts';
+import { notedStepsOf } from '../steps.ts';
+import type { NotedRow } from '../steps.ts';
+import { isOpen } from './attention.ts';
+import { PLAN } from './plan.ts';
 
 const WITH_NOTED_ERROR = `
   select order_id as id, status, ${PLAN} as plan, steps, step_notes as "stepNotes" from orders o

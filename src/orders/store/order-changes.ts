@@ -1,9 +1,9 @@
 import type pg from 'pg';
-import type { Limits } from '../../saga/model/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import { attentionList } from './attention.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
-import type { OrderRow } from './order-rows.js';
+import type { Limits } from '../../saga/model/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import { attentionList } from './attention.ts';
+import { orderColumns, toOrderRow } from './order-rows.ts';
+import type { OrderRow } from './order-rows.ts';
 
 export type OrderChanges = ReturnType<typeof createOrderChanges>;
 

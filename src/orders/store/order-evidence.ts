@@ -1,8 +1,8 @@
 import type pg from 'pg';
-import type { Limits } from '../../saga/model/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
-import type { OrderRow } from './order-rows.js';
+import type { Limits } from '../../saga/model/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import { orderColumns, toOrderRow } from './order-rows.ts';
+import type { OrderRow } from './order-rows.ts';
 
 /** An idempotency record as it is stored, for `order-saga explain`. */
 export interface RecordEvidence {

@@ -1,13 +1,13 @@
 import type pg from 'pg';
-import { parseIdempotencyKey } from '../../saga/model/index.js';
-import type { Limits, SagaStatus } from '../../saga/model/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import { orderWorkflowId } from '../workflow-id.js';
-import { attentionCases } from './attention.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
-import type { OrderRow } from './order-rows.js';
-import { createOrderSearch, spellingsOf } from './order-search.js';
-import type { ListSql } from './order-search.js';
+import { parseIdempotencyKey } from '../../saga/model/index.ts';
+import type { Limits, SagaStatus } from '../../saga/model/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import { orderWorkflowId } from '../workflow-id.ts';
+import { attentionCases } from './attention.ts';
+import { orderColumns, toOrderRow } from './order-rows.ts';
+import type { OrderRow } from './order-rows.ts';
+import { createOrderSearch, spellingsOf } from './order-search.ts';
+import type { ListSql } from './order-search.ts';
 
 /** A cursor between two orders of a list. New orders do not move it. */
 export interface ListPosition {

@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import type { SagaRef } from '../../saga/model/index.js';
-import type { Actor } from './refund-rows.js';
+import type { SagaRef } from '../../saga/model/index.ts';
+import type { Actor } from './refund-rows.ts';
 
 type Ref = Pick<SagaRef, 'tenant' | 'id'>;
 

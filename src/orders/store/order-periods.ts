@@ -1,10 +1,10 @@
 /** The orders that were placed in a period, or whose money changed in it. */
 import type pg from 'pg';
-import type { Limits } from '../../saga/model/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
-import type { OrderRow } from './order-rows.js';
-import { NEVER_DUE } from './payments.js';
+import type { Limits } from '../../saga/model/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import { orderColumns, toOrderRow } from './order-rows.ts';
+import type { OrderRow } from './order-rows.ts';
+import { NEVER_DUE } from './payments.ts';
 
 export interface PeriodFilter {
   readonly from: Date;

@@ -1,26 +1,26 @@
-import { entriesIn } from '../../domain/added-steps.js';
-import type { ShopStepKind } from '../../domain/added-steps.js';
-import type { Attention } from '../../domain/attention.js';
-import { failedRefundsOf } from '../../domain/failed-refunds.js';
-import type { FailedRefund } from '../../domain/failed-refunds.js';
-import { withoutUnits } from '../../domain/items.js';
-import type { Hold, PaymentRecord, SettledRefund } from '../../domain/money-facts.js';
-import type { CancelCause } from '../../domain/money-gone.js';
-import { moneyOf } from '../../domain/order-money.js';
-import type { Money } from '../../domain/order-money.js';
-import type { Order, OrderItem } from '../../domain/order.js';
-import type { PartialCapture } from '../../domain/partial-capture.js';
-import type { Resolved } from '../../domain/resolved.js';
-import { returnedRefundsIn } from '../../domain/returned-refunds.js';
-import { unpaidResolvesOf } from '../../domain/unpaid-resolves.js';
-import { amountColumns, amountOf } from '../../platform/amount-columns.js';
-import type { Limits } from '../../saga/model/index.js';
-import { columnsOf, toSagaRow } from '../../saga/internal/index.js';
-import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
-import { attentionList, attentionOfOrder, orderWaitMs } from './attention.js';
-import { column, derived, mappingOf, nullable, optional, required } from './columns.js';
-import { holdOf } from './held-calls.js';
-import { DEFAULT_PLAN } from './plan.js';
+import { entriesIn } from '../../domain/added-steps.ts';
+import type { ShopStepKind } from '../../domain/added-steps.ts';
+import type { Attention } from '../../domain/attention.ts';
+import { failedRefundsOf } from '../../domain/failed-refunds.ts';
+import type { FailedRefund } from '../../domain/failed-refunds.ts';
+import { withoutUnits } from '../../domain/items.ts';
+import type { Hold, PaymentRecord, SettledRefund } from '../../domain/money-facts.ts';
+import type { CancelCause } from '../../domain/money-gone.ts';
+import { moneyOf } from '../../domain/order-money.ts';
+import type { Money } from '../../domain/order-money.ts';
+import type { Order, OrderItem } from '../../domain/order.ts';
+import type { PartialCapture } from '../../domain/partial-capture.ts';
+import type { Resolved } from '../../domain/resolved.ts';
+import { returnedRefundsIn } from '../../domain/returned-refunds.ts';
+import { unpaidResolvesOf } from '../../domain/unpaid-resolves.ts';
+import { amountColumns, amountOf } from '../../platform/amount-columns.ts';
+import type { Limits } from '../../saga/model/index.ts';
+import { columnsOf, toSagaRow } from '../../saga/internal/index.ts';
+import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.ts';
+import { attentionList, attentionOfOrder, orderWaitMs } from './attention.ts';
+import { column, derived, mappingOf, nullable, optional, required } from './columns.ts';
+import { holdOf } from './held-calls.ts';
+import { DEFAULT_PLAN } from './plan.ts';
 import {
   PAYMENT_OF_ORDER,
   paymentIn,
@@ -28,9 +28,9 @@ import {
   refundKeyOf,
   toOwnRefund,
   toRefundRow,
-} from './refund-rows.js';
-import type { Actor, RefundRow } from './refund-rows.js';
-import { SUPPORT_TABLES } from './support-tables.js';
+} from './refund-rows.ts';
+import type { Actor, RefundRow } from './refund-rows.ts';
+import { SUPPORT_TABLES } from './support-tables.ts';
 
 const plannedEntries = (kind: ShopStepKind) =>
   derived((row): readonly string[] | undefined => {

@@ -1,7 +1,7 @@
 /** The forgiving search of a list. migrations/orders/0017.do.forgiving-search.sql explains its table. */
 import type pg from 'pg';
-import { plainSpelling } from '../../domain/spelling.js';
-import { ordersOfRefund } from './refund-search.js';
+import { plainSpelling } from '../../domain/spelling.ts';
+import { ordersOfRefund } from './refund-search.ts';
 
 /** A shorter text matches only whole values. */
 const MIN_PART_LENGTH = 3;

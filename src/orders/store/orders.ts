@@ -1,8 +1,8 @@
 import type pg from 'pg';
-import type { Attention } from '../../domain/attention.js';
-import type { Limits, SagaStatus } from '../../saga/model/index.js';
-import { prepared } from '../../saga/internal/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
+import type { Attention } from '../../domain/attention.ts';
+import type { Limits, SagaStatus } from '../../saga/model/index.ts';
+import { prepared } from '../../saga/internal/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
 import {
   attentionCases,
   interval,
@@ -10,10 +10,10 @@ import {
   isWaitingRow,
   MONEY_KEPT,
   orderWaitMs,
-} from './attention.js';
-import { orderColumns, REQUEST_COLUMNS, toOrderRequest, toOrderRow } from './order-rows.js';
-import type { OrderRequest, OrderRow } from './order-rows.js';
-import { NEVER_DUE } from './payments.js';
+} from './attention.ts';
+import { orderColumns, REQUEST_COLUMNS, toOrderRequest, toOrderRow } from './order-rows.ts';
+import type { OrderRequest, OrderRow } from './order-rows.ts';
+import { NEVER_DUE } from './payments.ts';
 
 export interface OpenOrderCount {
   readonly status: SagaStatus;

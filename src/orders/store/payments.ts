@@ -1,15 +1,15 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
-import type { PaymentRecord } from '../../domain/money-facts.js';
-import type { CancelCause } from '../../domain/money-gone.js';
-import type { PartialCapture } from '../../domain/partial-capture.js';
-import type { Limits } from '../../saga/model/index.js';
-import { prepared } from '../../saga/internal/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import type { Queryable } from '../../util/queryable.js';
-import { orderColumns, refundsIn, toOrderRow } from './order-rows.js';
-import type { OrderRow } from './order-rows.js';
-import type { RefundRow } from './refund-rows.js';
+import type { PaymentRecord } from '../../domain/money-facts.ts';
+import type { CancelCause } from '../../domain/money-gone.ts';
+import type { PartialCapture } from '../../domain/partial-capture.ts';
+import type { Limits } from '../../saga/model/index.ts';
+import { prepared } from '../../saga/internal/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import type { Queryable } from '../../util/queryable.ts';
+import { orderColumns, refundsIn, toOrderRow } from './order-rows.ts';
+import type { OrderRow } from './order-rows.ts';
+import type { RefundRow } from './refund-rows.ts';
 
 /** The states that events have reported for each subject, oldest first. */
 export type Announced = Readonly<Record<string, readonly string[]>>;

@@ -1,11 +1,11 @@
 /** Erases an order's personal fields. migrations/orders/0018.do.redaction.sql lists them, and keeps them erased. */
 import type pg from 'pg';
-import { isFinal } from '../../saga/model/index.js';
-import type { Limits, SagaRef } from '../../saga/model/index.js';
-import { inTransaction } from '../../saga/postgres/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import { orderColumns, toOrderRow } from './order-rows.js';
-import { createRefundStore } from './refunds.js';
+import { isFinal } from '../../saga/model/index.ts';
+import type { Limits, SagaRef } from '../../saga/model/index.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import { orderColumns, toOrderRow } from './order-rows.ts';
+import { createRefundStore } from './refunds.ts';
 
 export function createRedaction(pool: pg.Pool, limits: Limits) {
   const refundStore = createRefundStore(pool);

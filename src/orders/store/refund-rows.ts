@@ -1,16 +1,16 @@
-import type { AnyRefund } from '../../domain/failed-refunds.js';
-import type { Hold, OwnRefund, PaymentRecord } from '../../domain/money-facts.js';
-import { factOfStatus, refundsThatStop, refundUnder, resolveOf } from '../../domain/money-facts.js';
-import type { OrderItem } from '../../domain/order.js';
-import type { ReportedRefund } from '../../domain/payment-contract.js';
-import type { Refund, RefundStatus } from '../../domain/refund.js';
-import { stepKeys } from '../../saga/model/index.js';
-import type { StepRecord } from '../../saga/model/index.js';
-import { columnsOf, digestOf, toSagaRow } from '../../saga/internal/index.js';
-import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.js';
-import { refundSaga } from '../../workflows/refund-saga.js';
-import { column, derived, mappingOf, optional, required } from './columns.js';
-import { SUPPORT_TABLES } from './support-tables.js';
+import type { AnyRefund } from '../../domain/failed-refunds.ts';
+import type { Hold, OwnRefund, PaymentRecord } from '../../domain/money-facts.ts';
+import { factOfStatus, refundsThatStop, refundUnder, resolveOf } from '../../domain/money-facts.ts';
+import type { OrderItem } from '../../domain/order.ts';
+import type { ReportedRefund } from '../../domain/payment-contract.ts';
+import type { Refund, RefundStatus } from '../../domain/refund.ts';
+import { stepKeys } from '../../saga/model/index.ts';
+import type { StepRecord } from '../../saga/model/index.ts';
+import { columnsOf, digestOf, toSagaRow } from '../../saga/internal/index.ts';
+import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.ts';
+import { refundSaga } from '../../workflows/refund-saga.ts';
+import { column, derived, mappingOf, optional, required } from './columns.ts';
+import { SUPPORT_TABLES } from './support-tables.ts';
 
 /** The workflow's input. */
 const INPUT = mappingOf<Refund>({

@@ -1,11 +1,11 @@
 import type pg from 'pg';
-import type { SettledRefund } from '../../domain/money-facts.js';
-import { prepared } from '../../saga/internal/index.js';
-import type { Columns } from '../../saga/postgres/index.js';
-import type { Queryable } from '../../util/queryable.js';
-import { holdOf } from './held-calls.js';
-import { PAYMENT_OF_ORDER, REFUND_COLUMNS, toRefundRow } from './refund-rows.js';
-import type { RefundRow } from './refund-rows.js';
+import type { SettledRefund } from '../../domain/money-facts.ts';
+import { prepared } from '../../saga/internal/index.ts';
+import type { Columns } from '../../saga/postgres/index.ts';
+import type { Queryable } from '../../util/queryable.ts';
+import { holdOf } from './held-calls.ts';
+import { PAYMENT_OF_ORDER, REFUND_COLUMNS, toRefundRow } from './refund-rows.ts';
+import type { RefundRow } from './refund-rows.ts';
 
 /** An operator works through the oldest ones first. */
 const MAX_NEEDING_ATTENTION = 100;

@@ -2,8 +2,8 @@
 import { Type } from 'typebox';
 import type { Static, TSchema } from 'typebox';
 import { Value } from 'typebox/value';
-import { partialCaptureIn } from '../../domain/partial-capture.js';
-import type { PartialCapture } from '../../domain/partial-capture.js';
+import { partialCaptureIn } from '../../domain/partial-capture.ts';
+import type { PartialCapture } from '../../domain/partial-capture.ts';
 import {
   ChangesSchema,
   DisputeSchema,
@@ -11,13 +11,13 @@ import {
   RefundSchema,
   Text,
   TextOrNull,
-} from '../../domain/payment-contract.js';
-import type { PaymentView } from '../../domain/payment-contract.js';
-import type { NextAction } from '../../domain/payment.js';
-import { callService } from './client.js';
-import { factsOf, summaryOf } from './meaning.js';
-import type { Body, ServiceResponse } from './response.js';
-import type { Service } from './service.js';
+} from '../../domain/payment-contract.ts';
+import type { PaymentView } from '../../domain/payment-contract.ts';
+import type { NextAction } from '../../domain/payment.ts';
+import { callService } from './client.ts';
+import { factsOf, summaryOf } from './meaning.ts';
+import type { Body, ServiceResponse } from './response.ts';
+import type { Service } from './service.ts';
 
 /** A client waits for the response, and the service may ask its provider. */
 const TIMEOUT_MS = 5_000;

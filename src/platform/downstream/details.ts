@@ -1,5 +1,5 @@
 /** What a service may report about its step. It goes into every later write of the order, and into its history. */
-import type { Body } from './response.js';
+import type { Body } from './response.ts';
 
 const MAX_DETAILS_BYTES = 2_048;
 

@@ -1,7 +1,7 @@
 /** What a downstream response means. One that fits nothing here leaves the outcome unknown, and is retried. */
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import { isDefiniteProblem, isDefiniteStatus } from '../../domain/rejections.js';
-import type { Body, ServiceResponse } from './response.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { isDefiniteProblem, isDefiniteStatus } from '../../domain/rejections.ts';
+import type { Body, ServiceResponse } from './response.ts';
 
 /** Values of a `status` or `state` field that agree with a success. */
 const SUCCESS =

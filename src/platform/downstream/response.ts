@@ -3,10 +3,10 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate, inflateRaw } from 'node:zlib';
 import { getNodeValue, parseTree } from 'jsonc-parser';
 import type { Dispatcher } from 'undici';
-import { parseHttpDate, retryAfterMs } from '../http/retry-after.js';
-import { decodeText } from '../http/text.js';
-import { withoutSecrets } from './service.js';
-import type { Service } from './service.js';
+import { parseHttpDate, retryAfterMs } from '../http/retry-after.ts';
+import { decodeText } from '../http/text.ts';
+import { withoutSecrets } from './service.ts';
+import type { Service } from './service.ts';
 
 export type Body = Readonly<Record<string, unknown>>;
 

@@ -1,10 +1,10 @@
 /** The lists `ORDER_CHECKS` and `ORDER_STEPS`. */
-import { plannedNameOf, SHOP_STEP_KINDS } from '../../domain/added-steps.js';
-import type { ShopStepKind } from '../../domain/added-steps.js';
-import { ENCODE_PASSWORD, hintFor } from '../variables.js';
-import type { Variables } from '../variables.js';
-import { toService } from './service.js';
-import type { Service } from './service.js';
+import { plannedNameOf, SHOP_STEP_KINDS } from '../../domain/added-steps.ts';
+import type { ShopStepKind } from '../../domain/added-steps.ts';
+import { ENCODE_PASSWORD, hintFor } from '../variables.ts';
+import type { Variables } from '../variables.ts';
+import { toService } from './service.ts';
+import type { Service } from './service.ts';
 
 /** Retired entries do not count. */
 const MAX_ENTRIES = 10;

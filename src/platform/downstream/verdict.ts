@@ -2,8 +2,8 @@
  * Whether the 2xx of a check or a step means that it is done. Some frameworks return 200 or 201 for every POST, whatever
  * the handler has decided. Any field beyond the contract's may hold that decision, so a success has none.
  */
-import type { ShopStepKind } from '../../domain/added-steps.js';
-import type { ServiceResponse } from './response.js';
+import type { ShopStepKind } from '../../domain/added-steps.ts';
+import type { ServiceResponse } from './response.ts';
 
 const SUCCESS_FIELDS = ['stepKey', 'details'];
 

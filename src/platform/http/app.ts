@@ -9,25 +9,25 @@ import type {
   FastifyRequest,
   RouteOptions,
 } from 'fastify';
-import { MAX_BODY_BYTES, ORDER_LIMITS } from '../../domain/limits.js';
-import { Overloaded } from '../../saga/postgres/index.js';
-import type { HttpApp } from './app-type.js';
-import { measureRequests } from '../metrics/http.js';
-import { isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.js';
-import { traceRequests } from '../tracing/requests.js';
+import { MAX_BODY_BYTES, ORDER_LIMITS } from '../../domain/limits.ts';
+import { Overloaded } from '../../saga/postgres/index.ts';
+import type { HttpApp } from './app-type.ts';
+import { measureRequests } from '../metrics/http.ts';
+import { isDatabaseUnavailable, isNotMigrated } from '../postgres/pool.ts';
+import { traceRequests } from '../tracing/requests.ts';
 import {
   endConnectionsWhenClosing,
   limitConnections,
   MAX_CONNECTIONS,
   trackConnections,
-} from './connections.js';
-import { acceptStrictJson } from './json-body.js';
-import { Problem, sendProblem } from './problem.js';
-import type { ProblemType } from './problem.js';
-import { createProtocolErrors } from './protocol-errors.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
-import { validationDetail } from './validation-detail.js';
-import { headProblemOf } from './well-formed.js';
+} from './connections.ts';
+import { acceptStrictJson } from './json-body.ts';
+import { Problem, sendProblem } from './problem.ts';
+import type { ProblemType } from './problem.ts';
+import { createProtocolErrors } from './protocol-errors.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
+import { validationDetail } from './validation-detail.ts';
+import { headProblemOf } from './well-formed.ts';
 
 /**
  * The largest body arrives in this time on a slow link. Without a timeout, a slow client could hold a socket forever.

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
-import { Problem } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
+import { Problem } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
 
 /** The 401 for a missing or invalid token. */
 export const unauthorized = (detail = PROTOCOL_PROBLEMS.unauthorized.detail): Problem =>

@@ -1,7 +1,7 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { HttpApp } from './app-type.js';
-import type { Problem } from './problem.js';
+import type { HttpApp } from './app-type.ts';
+import type { Problem } from './problem.ts';
 
 /** This many connections take about 200 MB if each has sent a request. */
 export const MAX_CONNECTIONS = 10_000;

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
-import { idempotencyKeyOf } from '../../saga/model/index.js';
-import { Problem } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
+import { idempotencyKeyOf } from '../../saga/model/index.ts';
+import { Problem } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
 
 /** @throws Problem `idempotency-key-missing` or `idempotency-key-invalid`. */
 export const readIdempotencyKey = ({ rawHeaders }: IncomingMessage): string =>

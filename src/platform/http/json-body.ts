@@ -1,12 +1,12 @@
 import { isAscii } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { isEmptyAllowed } from './no-body.js';
-import { parseJson } from './parse-json.js';
-import { Problem } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
-import { utf16Of } from './text.js';
-import { rawValues } from './well-formed.js';
+import { isEmptyAllowed } from './no-body.ts';
+import { parseJson } from './parse-json.ts';
+import { Problem } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
+import { utf16Of } from './text.ts';
+import { rawValues } from './well-formed.ts';
 
 /** `application/json`, a type with the `+json` suffix of RFC 6839, or the older `text/json`. */
 const JSON_TYPE = /^(?:application\/(?:[\w.-]+\+)?json|text\/json)(?=[ \t;]|$)/i;

@@ -1,9 +1,9 @@
 import { printParseErrorCode, visit } from 'jsonc-parser';
 import type { JSONPath } from 'jsonc-parser';
-import { bodyField } from './field-names.js';
-import { Problem } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
-import { decodeText } from './text.js';
+import { bodyField } from './field-names.ts';
+import { Problem } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
+import { decodeText } from './text.ts';
 
 /** The deepest valid body has four levels. Without a limit, a parser or validator could overflow the stack. */
 const MAX_DEPTH = 20;

@@ -1,9 +1,9 @@
 import type { RouteShorthandOptions } from 'fastify';
 import { Type } from 'typebox';
-import type { HttpApp } from './app.js';
-import { Problem } from './problem.js';
-import type { ProblemType } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
+import type { HttpApp } from './app.ts';
+import { Problem } from './problem.ts';
+import type { ProblemType } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
 
 /** `GET /problems/{slug}` explains the `type` of a problem. */
 export function addProblemRoutes(

@@ -1,5 +1,5 @@
 import type { FastifyReply } from 'fastify';
-import { countProblem } from '../metrics/http.js';
+import { countProblem } from '../metrics/http.ts';
 
 /** A kind of error response (RFC 9457). Clients branch on the slug, and never on the text. */
 export interface ProblemType {

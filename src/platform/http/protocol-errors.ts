@@ -5,9 +5,9 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { ConnectionError } from 'fastify';
-import { Problem, PROBLEM_CONTENT_TYPE, problemBody } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
-import { headProblemOf } from './well-formed.js';
+import { Problem, PROBLEM_CONTENT_TYPE, problemBody } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
+import { headProblemOf } from './well-formed.ts';
 
 /**
  * The time for a client to read the error. Closing at once with unread input would reset the connection, and the client

@@ -1,5 +1,5 @@
-import { MAX_BODY_BYTES } from '../../domain/limits.js';
-import type { ProblemType } from './problem.js';
+import { MAX_BODY_BYTES } from '../../domain/limits.ts';
+import type { ProblemType } from './problem.ts';
 
 /** Copies each key of the table into its problem's `slug`. */
 export function problemTypes<Slug extends string>(

@@ -1,7 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { exitAfterOutput } from '../standard-output.js';
-import { stopTracing } from '../tracing/start.js';
-import type { HttpApp } from './app.js';
+import { exitAfterOutput } from '../standard-output.ts';
+import { stopTracing } from '../tracing/start.ts';
+import type { HttpApp } from './app.ts';
 
 export interface ServeOptions {
   readonly host: string;

@@ -1,8 +1,8 @@
 import type { RouteShorthandOptions } from 'fastify';
-import type { StartupCheck } from '../postgres/startup.js';
-import { unavailable } from './app.js';
-import type { HttpApp } from './app.js';
-import { sendProblem } from './problem.js';
+import type { StartupCheck } from '../postgres/startup.ts';
+import { unavailable } from './app.ts';
+import type { HttpApp } from './app.ts';
+import { sendProblem } from './problem.ts';
 
 /** `GET /startupz` stays 200 in an outage once it has passed, so it stops a bad rollout but restarts nothing. */
 export function addStartupRoute(

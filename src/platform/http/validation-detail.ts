@@ -1,5 +1,5 @@
 import type { FastifySchemaValidationError } from 'fastify/types/schema.js';
-import { shownName } from './field-names.js';
+import { shownName } from './field-names.ts';
 
 /** The most values, and the most unknown fields, that one sentence lists. */
 const MAX_VALUES = 12;

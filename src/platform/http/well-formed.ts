@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
-import { Problem } from './problem.js';
-import { PROTOCOL_PROBLEMS } from './protocol-problems.js';
+import { Problem } from './problem.ts';
+import { PROTOCOL_PROBLEMS } from './protocol-problems.ts';
 
 /** Four times what a browser and proxies send together. Node limits only the headers' total size. */
 const MAX_HEADERS = 200;

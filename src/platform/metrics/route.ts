@@ -1,9 +1,9 @@
 import type { FastifyBaseLogger, RouteShorthandOptions } from 'fastify';
-import { within } from '../../util/within.js';
-import type { HttpApp } from '../http/app.js';
-import { createTokenCheck, unauthorized } from '../http/bearer-token.js';
-import { isFromOutside } from '../http/local-host.js';
-import { metricsText, registry } from './registry.js';
+import { within } from '../../util/within.ts';
+import type { HttpApp } from '../http/app.ts';
+import { createTokenCheck, unauthorized } from '../http/bearer-token.ts';
+import { isFromOutside } from '../http/local-host.ts';
+import { metricsText, registry } from './registry.ts';
 
 /** A scrape times out after 10 s, and must not fail because one source hangs. */
 const SOURCE_TIMEOUT_MS = 2_000;

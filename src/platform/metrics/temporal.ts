@@ -1,6 +1,6 @@
 import type { TelemetryOptions } from '@temporalio/worker';
-import { freePort } from '../http/free-port.js';
-import type { MetricsSource } from './route.js';
+import { freePort } from '../http/free-port.ts';
+import type { MetricsSource } from './route.ts';
 
 /** Another process may take a free port before the SDK binds it. */
 const MAX_TRIES = 5;

@@ -1,5 +1,5 @@
 import pg from 'pg';
-import { driverUrl } from './url.js';
+import { driverUrl } from './url.ts';
 
 const UNTRUSTED =
   'The certificate of Postgres is checked in every sslmode, unlike in psql. To keep that, add sslrootcert=/path/to/ca.pem ' +

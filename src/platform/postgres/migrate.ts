@@ -1,13 +1,13 @@
 import type pg from 'pg';
-import { applyMigrations, migratorOf } from '../../saga/internal/index.js';
-import type { Migrations } from '../../saga/internal/index.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { DatabaseClient } from './client.js';
-import { requireNoOlderProcess } from './older-processes.js';
-import { CONNECT_TIMEOUT_MS } from './pool.js';
-import { giveMissingRights, missingRights } from './table-rights.js';
-import type { MissingRights } from './table-rights.js';
-import { searchPathParameter } from './url.js';
+import { applyMigrations, migratorOf } from '../../saga/internal/index.ts';
+import type { Migrations } from '../../saga/internal/index.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { DatabaseClient } from './client.ts';
+import { requireNoOlderProcess } from './older-processes.ts';
+import { CONNECT_TIMEOUT_MS } from './pool.ts';
+import { giveMissingRights, missingRights } from './table-rights.ts';
+import type { MissingRights } from './table-rights.ts';
+import { searchPathParameter } from './url.ts';
 
 export const DATABASES = ['orders', 'payment', 'inventory'] as const;
 export type DatabaseName = (typeof DATABASES)[number];

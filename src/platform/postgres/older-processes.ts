@@ -2,8 +2,8 @@
  * A migration raises `settings.workflow_version` to 5. A worker that does not understand what is stored from then on
  * could pay a refund that an operator has resolved, so none may be running.
  */
-import type { Queryable } from '../../util/queryable.js';
-import { VERSION } from '../version.js';
+import type { Queryable } from '../../util/queryable.ts';
+import { VERSION } from '../version.ts';
 
 const REQUIRED_LEVEL = 5;
 

@@ -1,10 +1,10 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
-import { isTransientPgError, Overloaded } from '../../saga/postgres/index.js';
-import { HANDSHAKE_TIMEOUT_MS } from '../handshake.js';
-import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.js';
-import { currentUrl } from './url-files.js';
-import type { UrlVariable } from './url-files.js';
+import { isTransientPgError, Overloaded } from '../../saga/postgres/index.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../handshake.ts';
+import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.ts';
+import { currentUrl } from './url-files.ts';
+import type { UrlVariable } from './url-files.ts';
 
 /**
  * A request that gets no connection must fail with 503 instead of hanging. A login still has 3 s after an address that

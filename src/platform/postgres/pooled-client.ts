@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import { isBehindPooler, statementName } from '../../saga/internal/index.js';
-import { DatabaseClient } from './client.js';
+import { isBehindPooler, statementName } from '../../saga/internal/index.ts';
+import { DatabaseClient } from './client.ts';
 
 /** All of our statements touch a handful of rows. A longer wait means a lock or a failing disk. */
 export const STATEMENT_TIMEOUT_MS = 10_000;

@@ -1,10 +1,10 @@
 /** Whether a process can use its database: once for `/startupz`, and each time for `/readyz`. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { within } from '../../util/within.js';
-import { FIRST_TABLES, schemaVersions } from './migrate.js';
-import type { DatabaseName } from './migrate.js';
-import { isNotMigrated, isReadOnly } from './pool.js';
+import { within } from '../../util/within.ts';
+import { FIRST_TABLES, schemaVersions } from './migrate.ts';
+import type { DatabaseName } from './migrate.ts';
+import { isNotMigrated, isReadOnly } from './pool.ts';
 
 /** An orchestrator's probe times out after a few seconds. */
 const TIMEOUT_MS = 2_000;

@@ -3,9 +3,9 @@
  * it. The owner of a schema's first table stands for the app's role.
  */
 import type pg from 'pg';
-import { migratorOf } from '../../saga/internal/index.js';
-import type { Migrations } from '../../saga/internal/index.js';
-import { reasonOf } from '../../util/reason-of.js';
+import { migratorOf } from '../../saga/internal/index.ts';
+import type { Migrations } from '../../saga/internal/index.ts';
+import { reasonOf } from '../../util/reason-of.ts';
 
 export interface MissingRights {
   /** Names the role and the tables. */

@@ -1,6 +1,6 @@
 /** The parameters of a database URL that other tools understand, and `pg` does not. */
-import type { Config } from '../config.js';
-import { DATABASES } from '../settings/servers.js';
+import type { Config } from '../config.ts';
+import { DATABASES } from '../settings/servers.ts';
 
 const SYSTEM_ROOTS = /(?<=[?&]sslrootcert=)system(?=&|$)/;
 

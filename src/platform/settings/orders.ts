@@ -1,8 +1,8 @@
 /** Settings for the API's clients, the command line, and the processing of orders. */
-import { DEFAULT_STEP_WAIT_SECONDS } from '../../domain/added-steps.js';
-import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../../domain/limits.js';
-import { STEP_EXECUTIONS } from '../../saga/model/index.js';
-import { readEncryptionKeys } from '../temporal/encryption-keys.js';
+import { DEFAULT_STEP_WAIT_SECONDS } from '../../domain/added-steps.ts';
+import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../../domain/limits.ts';
+import { STEP_EXECUTIONS } from '../../saga/model/index.ts';
+import { readEncryptionKeys } from '../temporal/encryption-keys.ts';
 import {
   API_AND_WORKER,
   apiUrl,
@@ -15,7 +15,7 @@ import {
   optionalText,
   setting,
   text,
-} from './setting.js';
+} from './setting.ts';
 
 /** The longest delay of a Node timer, about 24 days, less the minute that a shutdown may add to it. */
 const milliseconds = (fallback: number) => integer(fallback, 1, 2_147_483_647 - 60_000);

@@ -1,5 +1,5 @@
 /** Settings for where the processes listen, and where Postgres and Temporal are. */
-import { HTTP, POSTGRES } from '../variables.js';
+import { HTTP, POSTGRES } from '../variables.ts';
 import {
   addresses,
   ALL_SERVERS,
@@ -14,7 +14,7 @@ import {
   setting,
   text,
   url,
-} from './setting.js';
+} from './setting.ts';
 
 // The image sets HOST. In Compose the containers listen on the default ports, and these variables choose the published ones.
 export const LISTENING = {

@@ -1,9 +1,9 @@
 /** Settings for the downstream services and for payments. */
-import { SHOP_SETTINGS } from '../../domain/added-steps.js';
-import { readProxy } from '../downstream/service.js';
-import { readShopServices } from '../downstream/shop-services.js';
-import { HTTP } from '../variables.js';
-import type { Variables } from '../variables.js';
+import { SHOP_SETTINGS } from '../../domain/added-steps.ts';
+import { readProxy } from '../downstream/service.ts';
+import { readShopServices } from '../downstream/shop-services.ts';
+import { HTTP } from '../variables.ts';
+import type { Variables } from '../variables.ts';
 import {
   API_AND_WORKER,
   integer,
@@ -14,7 +14,7 @@ import {
   readElsewhere,
   setting,
   url,
-} from './setting.js';
+} from './setting.ts';
 
 /** The payment service is among them because it calls Stripe. */
 const PROXY_USERS = [...API_AND_WORKER, 'payment'] as const;

@@ -1,5 +1,5 @@
 /** Settings for logs, metrics and traces. */
-import { HTTP } from '../variables.js';
+import { HTTP } from '../variables.ts';
 import {
   ALL_SERVERS,
   mapped,
@@ -9,7 +9,7 @@ import {
   readElsewhere,
   setting,
   url,
-} from './setting.js';
+} from './setting.ts';
 
 const LOG_LEVELS = ['fatal', 'error', 'warn', 'warning', 'info', 'debug', 'trace', 'silent'];
 const logLevel = mapped(oneOf('info', LOG_LEVELS), (level) => level.replace('warning', 'warn'));

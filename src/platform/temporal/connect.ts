@@ -3,13 +3,13 @@ import type { WorkflowClientInterceptor } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
-import { callsToEnd } from '../../saga/internal/temporal.js';
-import type { Environment } from '../config.js';
-import { ORDERS } from '../settings/orders.js';
-import { TEMPORAL, TEMPORAL_SWITCHES } from '../settings/servers.js';
-import { currentTracing } from '../tracing/tracing.js';
-import { readVariables } from '../variables.js';
-import { dataConverterOf } from './encryption.js';
+import { callsToEnd } from '../../saga/internal/temporal.ts';
+import type { Environment } from '../config.ts';
+import { ORDERS } from '../settings/orders.ts';
+import { TEMPORAL, TEMPORAL_SWITCHES } from '../settings/servers.ts';
+import { currentTracing } from '../tracing/tracing.ts';
+import { readVariables } from '../variables.ts';
+import { dataConverterOf } from './encryption.ts';
 
 /** The reconnect backoff. gRPC's default grows to two minutes, which would delay recovery after an outage. */
 const FIRST_RECONNECT_MS = 100;

@@ -1,4 +1,4 @@
-import type { Variables } from '../variables.js';
+import type { Variables } from '../variables.ts';
 
 const KEY_BYTES = 32;
 

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { ApplicationFailure } from '@temporalio/common';
 import type { DataConverter, Payload, PayloadCodec } from '@temporalio/common';
 import proto from '@temporalio/proto';
-import { SAGA_FAILURES } from '../../saga/model/index.js';
-import type { EncryptionKeys } from './encryption-keys.js';
+import { SAGA_FAILURES } from '../../saga/model/index.ts';
+import type { EncryptionKeys } from './encryption-keys.ts';
 
 const { Payload: Message } = proto.temporal.api.common.v1;
 

@@ -1,6 +1,6 @@
 /** Finds the bugs in workflow and activity code among the SDK's warnings, which look like those of an outage. */
-import { OUTDATED_RUN } from '../../saga/internal/index.js';
-import { headlineOf, isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.js';
+import { OUTDATED_RUN } from '../../saga/internal/index.ts';
+import { headlineOf, isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.ts';
 
 export interface Bug {
   readonly kind: 'workflow' | 'activity';

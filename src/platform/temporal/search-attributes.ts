@@ -3,8 +3,8 @@ import { isGrpcServiceError } from '@temporalio/client';
 import type { ConnectionLike } from '@temporalio/client';
 import proto from '@temporalio/proto';
 import type { FastifyBaseLogger } from 'fastify';
-import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.js';
-import { withinTimeLimit } from '../../saga/internal/temporal.js';
+import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.ts';
+import { withinTimeLimit } from '../../saga/internal/temporal.ts';
 
 /** The server rejects a workflow start that has an unregistered search attribute. */
 export const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE] as const;

@@ -17,9 +17,9 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
 import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import type { FastifyBaseLogger } from 'fastify';
-import { within } from '../../util/within.js';
-import { traceTemporal } from './temporal.js';
-import type { SpanOptions, Tracing } from './tracing.js';
+import { within } from '../../util/within.ts';
+import { traceTemporal } from './temporal.ts';
+import type { SpanOptions, Tracing } from './tracing.ts';
 
 /** How long a shutdown waits to export the last spans. A collector that hangs must not delay a deploy. */
 const STOP_TIMEOUT_MS = 2_000;

@@ -1,8 +1,8 @@
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../http/app-type.js';
-import { PROBES } from '../http/connections.js';
-import { currentTracing } from './tracing.js';
-import type { RequestSpan } from './tracing.js';
+import type { HttpApp } from '../http/app-type.ts';
+import { PROBES } from '../http/connections.ts';
+import { currentTracing } from './tracing.ts';
+import type { RequestSpan } from './tracing.ts';
 
 /** If tracing is on, gives each request except probes a span, from its headers to the end of its response. */
 export function traceRequests(app: HttpApp): void {

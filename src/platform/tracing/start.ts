@@ -1,5 +1,5 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { currentTracing, setTracing } from './tracing.js';
+import { currentTracing, setTracing } from './tracing.ts';
 
 /**
  * Starts tracing if it is configured. Await it before creating anything that is traced.
@@ -12,7 +12,7 @@ export async function startTracing(
   logger: FastifyBaseLogger,
 ): Promise<void> {
   if (!tracing) return;
-  const { createTracing } = await import('./open-telemetry.js');
+  const { createTracing } = await import('./open-telemetry.ts');
   setTracing(createTracing(processName, logger));
   logger.info('tracing is on');
 }

@@ -13,7 +13,7 @@ import type {
 } from '@temporalio/interceptors-opentelemetry/lib/workflow/definitions.js';
 import type { ActivityInterceptorsFactory, InjectedSinks } from '@temporalio/worker';
 import type { WorkflowInfo } from '@temporalio/workflow';
-import type { Tracing } from './tracing.js';
+import type { Tracing } from './tracing.ts';
 
 /**
  * Creates the interceptors and sinks that carry a trace from a start or signal through the workflow and its activities.

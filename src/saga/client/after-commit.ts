@@ -2,13 +2,13 @@
  * A saga's `afterCommit` runs as a forward-only saga of its own, in the library's tables. The commit's transaction
  * inserts its row, so the reconciler starts and repairs it like any other.
  */
-import { afterCommitId, afterCommitOf, planFor } from '../common/index.js';
-import type { Committed, SagaDefinition, SagaRef } from '../common/index.js';
-import { sagaStore } from '../postgres/saga-store.js';
-import { sagaOptionsOf } from './options.js';
-import type { SagaOptions } from './options.js';
-import type { OnCommit } from './outcomes.js';
-import { createRuntime } from './runtime.js';
+import { afterCommitId, afterCommitOf, planFor } from '../common/index.ts';
+import type { Committed, SagaDefinition, SagaRef } from '../common/index.ts';
+import { sagaStore } from '../postgres/saga-store.ts';
+import { sagaOptionsOf } from './options.ts';
+import type { SagaOptions } from './options.ts';
+import type { OnCommit } from './outcomes.ts';
+import { createRuntime } from './runtime.ts';
 
 export interface AfterCommit<Input> {
   readonly runtime: ReturnType<typeof createRuntime<Committed<Input>>>;

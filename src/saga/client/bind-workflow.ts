@@ -1,8 +1,8 @@
-import type { BoundWorkflow } from './bound-saga.js';
-import type { WithDefaults } from './options.js';
-import { createSubmit } from './start/submit.js';
-import { createWorkflowRuntime } from './workflow-runtime.js';
-import type { WorkflowOptions } from './workflow-runtime.js';
+import type { BoundWorkflow } from './bound-saga.ts';
+import type { WithDefaults } from './options.ts';
+import { createSubmit } from './start/submit.ts';
+import { createWorkflowRuntime } from './workflow-runtime.ts';
+import type { WorkflowOptions } from './workflow-runtime.ts';
 
 /**
  * Gives a plain workflow with one argument the idempotency layer: one start per key, and a stored response.

@@ -1,12 +1,12 @@
-import { afterCommitId, findStep } from '../common/index.js';
-import type { Committed, SagaDefinition } from '../common/index.js';
-import { bindAfterCommit } from './after-commit.js';
-import type { AnyInput, BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
-import { sagaOptionsOf } from './options.js';
-import type { SagaOptions, WithDefaults } from './options.js';
-import { createRuntime } from './runtime.js';
-import { createSubmit } from './start/submit.js';
-import { createViews } from './views.js';
+import { afterCommitId, findStep } from '../common/index.ts';
+import type { Committed, SagaDefinition } from '../common/index.ts';
+import { bindAfterCommit } from './after-commit.ts';
+import type { AnyInput, BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.ts';
+import { sagaOptionsOf } from './options.ts';
+import type { SagaOptions, WithDefaults } from './options.ts';
+import { createRuntime } from './runtime.ts';
+import { createSubmit } from './start/submit.ts';
+import { createViews } from './views.ts';
 
 /**
  * Connects a saga's definition to Temporal, Postgres and its HTTP responses. The API and the worker both need one.

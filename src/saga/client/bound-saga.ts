@@ -8,14 +8,14 @@ import type {
   SagaDefinition,
   SagaRef,
   SagaStatus,
-} from '../common/index.js';
-import type { ListFilter } from '../postgres/lists.js';
-import type { AfterCommit } from './after-commit.js';
-import type { SagaOptions, StartOptions } from './options.js';
-import type { createRuntime } from './runtime.js';
-import type { Submission, Submitted } from './start/submit.js';
-import type { SagaView } from './views.js';
-import type { createWorkflowRuntime } from './workflow-runtime.js';
+} from '../common/index.ts';
+import type { ListFilter } from '../postgres/lists.ts';
+import type { AfterCommit } from './after-commit.ts';
+import type { SagaOptions, StartOptions } from './options.ts';
+import type { createRuntime } from './runtime.ts';
+import type { Submission, Submitted } from './start/submit.ts';
+import type { SagaView } from './views.ts';
+import type { createWorkflowRuntime } from './workflow-runtime.ts';
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the types are invariant in Input, so a list of different sagas needs any
 export type AnyInput = any;

@@ -1,5 +1,5 @@
 /** Starts, recovers and controls sagas through a Temporal client. This is the package's main entry point. */
-export { pending } from '../common/index.js';
+export { pending } from '../common/index.ts';
 export type {
   Limits,
   Pending,
@@ -10,22 +10,22 @@ export type {
   StepExecution,
   StepRecord,
   TypedSaga,
-} from '../common/index.js';
-export { bindWorkflow } from './bind-workflow.js';
-export type { WorkflowOptions } from './workflow-runtime.js';
-export { bindSaga } from './bind.js';
-export type { BoundSaga, BoundWorkflow } from './bound-saga.js';
-export { EngineUnavailable } from './temporal/errors.js';
-export type { RowOptions } from './start/idempotent-start.js';
-export type { AnswerOptions } from './start/respond.js';
-export { reconcileOnce } from './recovery/reconciler.js';
-export type { MaintenanceOptions } from './recovery/reconciler.js';
-export { REQUEST_KINDS } from './options.js';
-export type { HttpResponse, RequestKind, SagaOptions } from './options.js';
-export type { WaitingSaga, WaitSweep } from './options.js';
-export type { StartProblem } from './start/problems.js';
-export { purgeOnce } from './purge.js';
-export type { Submission, Submitted } from './start/submit.js';
-export { InvalidFilter } from './views.js';
-export type { SagaView } from './views.js';
-export type { ListFilter } from '../postgres/lists.js';
+} from '../common/index.ts';
+export { bindWorkflow } from './bind-workflow.ts';
+export type { WorkflowOptions } from './workflow-runtime.ts';
+export { bindSaga } from './bind.ts';
+export type { BoundSaga, BoundWorkflow } from './bound-saga.ts';
+export { EngineUnavailable } from './temporal/errors.ts';
+export type { RowOptions } from './start/idempotent-start.ts';
+export type { AnswerOptions } from './start/respond.ts';
+export { reconcileOnce } from './recovery/reconciler.ts';
+export type { MaintenanceOptions } from './recovery/reconciler.ts';
+export { REQUEST_KINDS } from './options.ts';
+export type { HttpResponse, RequestKind, SagaOptions } from './options.ts';
+export type { WaitingSaga, WaitSweep } from './options.ts';
+export type { StartProblem } from './start/problems.ts';
+export { purgeOnce } from './purge.ts';
+export type { Submission, Submitted } from './start/submit.ts';
+export { InvalidFilter } from './views.ts';
+export type { SagaView } from './views.ts';
+export type { ListFilter } from '../postgres/lists.ts';

@@ -5,18 +5,18 @@ import {
   OPERATOR_SIGNALS,
   readOperatorCommand,
   stepOf,
-} from '../common/index.js';
-import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.js';
-import type { OpenSaga } from '../postgres/store.js';
-import type { SagaRow } from '../postgres/table.js';
-import type { SagaOptions } from './options.js';
-import type { Recovered } from './recovery/recovery.js';
-import type { HistorySync } from './recovery/sync-from-history.js';
-import { callEngine, succeedsInTime } from './temporal/calls.js';
-import { isEngineUnavailable } from './temporal/errors.js';
-import { lookUp } from './temporal/runs.js';
-import type { Signals } from './temporal/signals.js';
-import { sendWake } from './temporal/wakes.js';
+} from '../common/index.ts';
+import type { Intervention, OperatorCommand, SagaDefinition, SagaStatus } from '../common/index.ts';
+import type { OpenSaga } from '../postgres/store.ts';
+import type { SagaRow } from '../postgres/table.ts';
+import type { SagaOptions } from './options.ts';
+import type { Recovered } from './recovery/recovery.ts';
+import type { HistorySync } from './recovery/sync-from-history.ts';
+import { callEngine, succeedsInTime } from './temporal/calls.ts';
+import { isEngineUnavailable } from './temporal/errors.ts';
+import { lookUp } from './temporal/runs.ts';
+import type { Signals } from './temporal/signals.ts';
+import { sendWake } from './temporal/wakes.ts';
 
 /** Cancels and wakes sagas, and takes operators' actions. */
 export function createOperatorActions<Input>(

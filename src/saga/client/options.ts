@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { fieldsOf, limitsWith, STEP_EXECUTIONS, warnOfUnknown } from '../common/index.js';
+import { fieldsOf, limitsWith, STEP_EXECUTIONS, warnOfUnknown } from '../common/index.ts';
 import type {
   Limits,
   RecordRef,
@@ -11,11 +11,11 @@ import type {
   SagaRef,
   StepExecution,
   StepRecord,
-} from '../common/index.js';
-import type { StoredResponse } from '../postgres/records.js';
-import { sagaStore } from '../postgres/saga-store.js';
-import type { SagaStore } from '../postgres/saga-store.js';
-import type { Found } from './temporal/runs.js';
+} from '../common/index.ts';
+import type { StoredResponse } from '../postgres/records.ts';
+import { sagaStore } from '../postgres/saga-store.ts';
+import type { SagaStore } from '../postgres/saga-store.ts';
+import type { Found } from './temporal/runs.ts';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
 

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { reasonOf } from '../../util/reason-of.js';
+import { reasonOf } from '../../util/reason-of.ts';
 import {
   cancelledOutcome,
   confirmedOutcome,
@@ -11,7 +11,7 @@ import {
   repairWorkflowId,
   RESOLVED_BY_OPERATOR,
   stepsAfter,
-} from '../common/index.js';
+} from '../common/index.ts';
 import type {
   Decision,
   RecordRef,
@@ -21,16 +21,16 @@ import type {
   SagaRef,
   SagaStart,
   StepRecord,
-} from '../common/index.js';
-import type { Report } from '../postgres/derived-state.js';
-import type { StoredResponse } from '../postgres/records.js';
-import type { OpenSaga } from '../postgres/store.js';
-import { toStored } from './options.js';
-import type { SagaOptions } from './options.js';
-import { startOf } from './temporal/history.js';
-import { completedRun, lookUp } from './temporal/runs.js';
-import type { CompletedRun } from './temporal/runs.js';
-import type { HistoryFacts, HistorySync } from './recovery/sync-from-history.js';
+} from '../common/index.ts';
+import type { Report } from '../postgres/derived-state.ts';
+import type { StoredResponse } from '../postgres/records.ts';
+import type { OpenSaga } from '../postgres/store.ts';
+import { toStored } from './options.ts';
+import type { SagaOptions } from './options.ts';
+import { startOf } from './temporal/history.ts';
+import { completedRun, lookUp } from './temporal/runs.ts';
+import type { CompletedRun } from './temporal/runs.ts';
+import type { HistoryFacts, HistorySync } from './recovery/sync-from-history.ts';
 
 export interface OutcomeToSave {
   readonly outcome: SagaOutcome;

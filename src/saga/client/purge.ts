@@ -1,10 +1,10 @@
 import pLimit from 'p-limit';
-import { afterCommitId, isFinal, repairWorkflowId } from '../common/index.js';
-import type { SagaRef } from '../common/index.js';
-import { isSaga, withAfterCommit } from './bind.js';
-import type { BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.js';
-import type { MaintenanceOptions } from './recovery/reconciler.js';
-import { lookUp } from './temporal/runs.js';
+import { afterCommitId, isFinal, repairWorkflowId } from '../common/index.ts';
+import type { SagaRef } from '../common/index.ts';
+import { isSaga, withAfterCommit } from './bind.ts';
+import type { BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.ts';
+import type { MaintenanceOptions } from './recovery/reconciler.ts';
+import { lookUp } from './temporal/runs.ts';
 
 /** Small enough not to hold up requests, which write the same table. */
 const RECORD_BATCH = 1_000;

@@ -1,19 +1,19 @@
-import { planFor, repairWorkflowId } from '../common/index.js';
-import type { SagaDefinition, SagaInstance } from '../common/index.js';
-import type { KeyedRequest } from '../postgres/records.js';
-import { createOperatorActions } from './operator.js';
-import type { SagaOptions } from './options.js';
-import { createOutcomes } from './outcomes.js';
-import type { OnCommit } from './outcomes.js';
-import { createRecovery } from './recovery/recovery.js';
-import { createHistorySync } from './recovery/sync-from-history.js';
-import { createRunningSync } from './recovery/sync-running.js';
-import { createRecoveringStart } from './start/idempotent-start.js';
-import type { Operation, RowOptions, StartResult } from './start/idempotent-start.js';
-import { createOutdatedCheck } from './temporal/outdated-check.js';
-import { lookUp } from './temporal/runs.js';
-import { createSignals } from './temporal/signals.js';
-import { workflowOptions } from './temporal/workflow-options.js';
+import { planFor, repairWorkflowId } from '../common/index.ts';
+import type { SagaDefinition, SagaInstance } from '../common/index.ts';
+import type { KeyedRequest } from '../postgres/records.ts';
+import { createOperatorActions } from './operator.ts';
+import type { SagaOptions } from './options.ts';
+import { createOutcomes } from './outcomes.ts';
+import type { OnCommit } from './outcomes.ts';
+import { createRecovery } from './recovery/recovery.ts';
+import { createHistorySync } from './recovery/sync-from-history.ts';
+import { createRunningSync } from './recovery/sync-running.ts';
+import { createRecoveringStart } from './start/idempotent-start.ts';
+import type { Operation, RowOptions, StartResult } from './start/idempotent-start.ts';
+import { createOutdatedCheck } from './temporal/outdated-check.ts';
+import { lookUp } from './temporal/runs.ts';
+import { createSignals } from './temporal/signals.ts';
+import { workflowOptions } from './temporal/workflow-options.ts';
 
 /** Makes the functions that start, recover and end the sagas of one definition. */
 export function createRuntime<Input>(

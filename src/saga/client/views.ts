@@ -7,11 +7,11 @@ import {
   SAGA_STATUSES,
   withNotes,
   WORKFLOW_NOTE,
-} from '../common/index.js';
-import type { SagaDefinition, SagaProgress } from '../common/index.js';
-import type { ListFilter } from '../postgres/lists.js';
-import type { SagaStore } from '../postgres/saga-store.js';
-import type { SagaRow } from '../postgres/table.js';
+} from '../common/index.ts';
+import type { SagaDefinition, SagaProgress } from '../common/index.ts';
+import type { ListFilter } from '../postgres/lists.ts';
+import type { SagaStore } from '../postgres/saga-store.ts';
+import type { SagaRow } from '../postgres/table.ts';
 
 const MAX_LIMIT = 1_000;
 

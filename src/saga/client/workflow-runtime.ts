@@ -1,17 +1,17 @@
 import { WorkflowFailedError } from '@temporalio/client';
-import { cancelledOutcome, CONFIRMED } from '../common/index.js';
-import type { RecordRef, SagaInstance } from '../common/index.js';
-import type { KeyedRequest } from '../postgres/records.js';
-import type { OpenSaga } from '../postgres/store.js';
-import { startOptionsOf, toStored } from './options.js';
-import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.js';
-import type { Recovered } from './recovery/recovery.js';
-import { createRecoveringStart } from './start/idempotent-start.js';
-import type { StartResult } from './start/idempotent-start.js';
-import { callEngine } from './temporal/calls.js';
-import { inputOf as inputOfRun } from './temporal/history.js';
-import { lookUp, startWorkflow } from './temporal/runs.js';
-import type { Found, WorkflowStart } from './temporal/runs.js';
+import { cancelledOutcome, CONFIRMED } from '../common/index.ts';
+import type { RecordRef, SagaInstance } from '../common/index.ts';
+import type { KeyedRequest } from '../postgres/records.ts';
+import type { OpenSaga } from '../postgres/store.ts';
+import { startOptionsOf, toStored } from './options.ts';
+import type { HttpResponse, Ids, StartOptions, WithDefaults } from './options.ts';
+import type { Recovered } from './recovery/recovery.ts';
+import { createRecoveringStart } from './start/idempotent-start.ts';
+import type { StartResult } from './start/idempotent-start.ts';
+import { callEngine } from './temporal/calls.ts';
+import { inputOf as inputOfRun } from './temporal/history.ts';
+import { lookUp, startWorkflow } from './temporal/runs.ts';
+import type { Found, WorkflowStart } from './temporal/runs.ts';
 
 export interface WorkflowOptions<Input, Result> extends StartOptions<Input> {
   /** Default: 201 `{id, result}`. */

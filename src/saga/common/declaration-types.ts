@@ -1,6 +1,6 @@
 /** The types that check a declaration against the activities. */
-import type { AfterCommitStep, SagaDefinition, StepDefinition } from './definition.js';
-import type { Pending } from './pending.js';
+import type { AfterCommitStep, SagaDefinition, StepDefinition } from './definition.ts';
+import type { Pending } from './pending.ts';
 
 /** An activity's input without the `key` that the saga adds. */
 export type ActivityInput<F> = F extends (input: infer I, ...rest: never[]) => unknown

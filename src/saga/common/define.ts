@@ -6,10 +6,10 @@ import type {
   TypedAfterCommit,
   TypedSaga,
   TypedSteps,
-} from './declaration-types.js';
-import { requireComplete } from './definition-checks.js';
-import type { SagaDefinition, StepDefinition } from './definition.js';
-import { warnOfUnknownFields } from './unknown-options.js';
+} from './declaration-types.ts';
+import { requireComplete } from './definition-checks.ts';
+import type { SagaDefinition, StepDefinition } from './definition.ts';
+import { warnOfUnknownFields } from './unknown-options.ts';
 
 /**
  * Declares a saga's steps and their compensations, and checks them against the activities' types.

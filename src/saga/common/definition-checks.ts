@@ -1,7 +1,7 @@
 /** Repeats what the types say, for callers without types, and checks what they cannot say. */
-import { STEP_LIMITS } from './definition.js';
-import type { SagaDefinition, StepDefinition } from './definition.js';
-import { ITEM_SEPARATOR } from './plan.js';
+import { STEP_LIMITS } from './definition.ts';
+import type { SagaDefinition, StepDefinition } from './definition.ts';
+import { ITEM_SEPARATOR } from './plan.ts';
 
 type Step = StepDefinition<never>;
 type Earlier = ReadonlyMap<string, Step>;

@@ -1,4 +1,4 @@
-import type { StepRecord } from './state.js';
+import type { StepRecord } from './state.ts';
 
 /** A saga's timeouts. They travel in the workflow's input, because the workflow sandbox has no environment. */
 export interface Limits {

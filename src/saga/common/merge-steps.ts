@@ -1,6 +1,6 @@
 /** Several runs report on one saga, in any order. A call's state therefore only ever moves forward. */
-import { withoutStaleErrors } from './state.js';
-import type { CompensationState, StateField, StepRecord, StepState } from './state.js';
+import { withoutStaleErrors } from './state.ts';
+import type { CompensationState, StateField, StepRecord, StepState } from './state.ts';
 
 const RANKS: Readonly<Record<StepState | CompensationState, number>> = {
   none: 0,

@@ -2,9 +2,9 @@
  * An operator's action as it travels in signals and writes. Its identity is its content and how often that content has
  * occurred, because stored copies of an action have no ID, and may each have a time of their own.
  */
-import { readOperatorCommand } from './protocol.js';
-import type { OperatorAction } from './protocol.js';
-import type { Intervention, StepRecord } from './state.js';
+import { readOperatorCommand } from './protocol.ts';
+import type { OperatorAction } from './protocol.ts';
+import type { Intervention, StepRecord } from './state.ts';
 
 /** A history carries only the latest actions of a step, so that each further one costs the same. Postgres has all. */
 const MAX_CARRIED = 20;

@@ -1,6 +1,6 @@
 /** A saga's plan: the names of its steps, stored with its row. A step with `each` has one name per item, `ticket#p1`. */
-import type { SagaDefinition, StepDefinition } from './definition.js';
-import type { StepRecord } from './state.js';
+import type { SagaDefinition, StepDefinition } from './definition.ts';
+import type { StepRecord } from './state.ts';
 
 export const ITEM_SEPARATOR = '#';
 

@@ -1,6 +1,6 @@
 /** What clients, workflows and workers send each other. Histories store it, so fields may only be added. */
-import type { Limits, SagaDefinition } from './definition.js';
-import type { Decision, Intervention, StepRecord, StepState } from './state.js';
+import type { Limits, SagaDefinition } from './definition.ts';
+import type { Decision, Intervention, StepRecord, StepState } from './state.ts';
 
 /** Identifies one saga. */
 export interface SagaRef {

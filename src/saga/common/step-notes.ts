@@ -2,9 +2,9 @@
  * A workflow stores its steps only when it waits, decides or ends. In between, workers note each call in the row, so
  * that a reader needs no query, which Temporal Cloud bills. Notes may be late or lost, so no decision waits for one.
  */
-import { DEADLINE_ERROR, storable } from './protocol.js';
-import { ERROR_FIELDS, isFinal, withoutStaleErrors } from './state.js';
-import type { SagaStatus, StepRecord } from './state.js';
+import { DEADLINE_ERROR, storable } from './protocol.ts';
+import { ERROR_FIELDS, isFinal, withoutStaleErrors } from './state.ts';
+import type { SagaStatus, StepRecord } from './state.ts';
 
 /** The workers' notes, by step name. */
 export type StepNotes = Readonly<Record<string, Partial<StepRecord>>>;

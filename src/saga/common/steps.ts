@@ -1,8 +1,8 @@
-import { expiredReason, unavailableReason } from './definition.js';
-import type { SagaDefinition } from './definition.js';
-import { partsOf, stepKeys, stepOf } from './plan.js';
-import { RESOLVED_BY_OPERATOR } from './state.js';
-import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.js';
+import { expiredReason, unavailableReason } from './definition.ts';
+import type { SagaDefinition } from './definition.ts';
+import { partsOf, stepKeys, stepOf } from './plan.ts';
+import { RESOLVED_BY_OPERATOR } from './state.ts';
+import type { CompensationState, SagaOutcome, StepRecord, StepState } from './state.ts';
 
 type States = readonly [StepState, CompensationState];
 

@@ -1,4 +1,4 @@
-import type { Limits, StepLimits, StepWait } from './definition.js';
+import type { Limits, StepLimits, StepWait } from './definition.ts';
 
 /** Temporal retries an activity after this long without a heartbeat, sooner than after the step timeout. */
 export const HEARTBEAT_TIMEOUT_MS = 6_000;

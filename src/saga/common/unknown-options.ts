@@ -1,6 +1,6 @@
 /** Warns of options that nothing reads. It does not throw, because a program that has one may be in production. */
-import { STEP_LIMITS } from './definition.js';
-import type { AfterCommitStep, SagaDefinition, StepDefinition } from './definition.js';
+import { STEP_LIMITS } from './definition.ts';
+import type { AfterCommitStep, SagaDefinition, StepDefinition } from './definition.ts';
 
 /** Makes the compiler insist on every field. */
 export const fieldsOf = <Of>(fields: Record<keyof Of, 1>): string[] => Object.keys(fields);

@@ -1,16 +1,16 @@
 /** The Fastify plugin that maps an `Idempotency-Key` to one saga. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
-import type { BoundSaga, BoundWorkflow } from '../client/bound-saga.js';
-import { defaultError } from '../client/start/problems.js';
-import type { StartProblem } from '../client/start/problems.js';
-import { startAndRespond, isRepeated, keyedRequestOf } from '../client/start/respond.js';
-import type { AnswerOptions } from '../client/start/respond.js';
-import { createWaiting } from '../client/start/waiting.js';
-import { idempotencyKeyOf } from '../common/index.js';
-import type { OutcomeFeed } from '../postgres/outcome-feed.js';
-import type { KeyedRequest } from '../postgres/records.js';
-import { feedsOf, keepWorkflows } from './upkeep.js';
+import type { BoundSaga, BoundWorkflow } from '../client/bound-saga.ts';
+import { defaultError } from '../client/start/problems.ts';
+import type { StartProblem } from '../client/start/problems.ts';
+import { startAndRespond, isRepeated, keyedRequestOf } from '../client/start/respond.ts';
+import type { AnswerOptions } from '../client/start/respond.ts';
+import { createWaiting } from '../client/start/waiting.ts';
+import { idempotencyKeyOf } from '../common/index.ts';
+import type { OutcomeFeed } from '../postgres/outcome-feed.ts';
+import type { KeyedRequest } from '../postgres/records.ts';
+import { feedsOf, keepWorkflows } from './upkeep.ts';
 
 export type { StartProblem };
 

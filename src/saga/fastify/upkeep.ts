@@ -1,11 +1,11 @@
 import type { FastifyInstance } from 'fastify';
 import type pg from 'pg';
-import { keepDoing } from '../../util/keep-doing.js';
-import type { BoundWorkflow } from '../client/bound-saga.js';
-import { purgeOnce } from '../client/purge.js';
-import { reconcileOnce } from '../client/recovery/reconciler.js';
-import { listenForOutcomes } from '../postgres/outcome-feed.js';
-import type { OutcomeFeed } from '../postgres/outcome-feed.js';
+import { keepDoing } from '../../util/keep-doing.ts';
+import type { BoundWorkflow } from '../client/bound-saga.ts';
+import { purgeOnce } from '../client/purge.ts';
+import { reconcileOnce } from '../client/recovery/reconciler.ts';
+import { listenForOutcomes } from '../postgres/outcome-feed.ts';
+import type { OutcomeFeed } from '../postgres/outcome-feed.ts';
 
 const PACE = { intervalMs: 20_000, retryMs: 20_000 };
 

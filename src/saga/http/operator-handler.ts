@@ -1,8 +1,8 @@
-import type { BoundSaga } from '../client/bound-saga.js';
-import { responseOfError } from '../client/start/problems.js';
-import { InvalidFilter } from '../client/views.js';
-import type { SagaView } from '../client/views.js';
-import { actionOf, filterOf, invalid, Rejected } from './operator-input.js';
+import type { BoundSaga } from '../client/bound-saga.ts';
+import { responseOfError } from '../client/start/problems.ts';
+import { InvalidFilter } from '../client/views.ts';
+import type { SagaView } from '../client/views.ts';
+import { actionOf, filterOf, invalid, Rejected } from './operator-input.ts';
 
 const CHANGES = ['cancel', 'retry', 'resolve'] as const;
 

@@ -1,6 +1,6 @@
 /** Reads what an operator's request sends. */
-import type { HttpError } from '../client/start/problems.js';
-import type { ListFilter } from '../postgres/lists.js';
+import type { HttpError } from '../client/start/problems.ts';
+import type { ListFilter } from '../postgres/lists.ts';
 
 /** An action is a step, a name and a few sentences. */
 const MAX_BODY_BYTES = 16_384;

@@ -25,7 +25,7 @@ export {
   unavailableReason,
   waitDeadlineMs,
   withNotes,
-} from '../common/index.js';
+} from '../common/index.ts';
 export type {
   Intervention,
   KeyProblem,
@@ -43,4 +43,4 @@ export type {
   StepRecord,
   StepState,
   TypedSaga,
-} from '../common/index.js';
+} from '../common/index.ts';

@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import { prepared } from '../postgres/prepared.js';
-import { runCallback } from '../postgres/user-callback.js';
+import { prepared } from '../postgres/prepared.ts';
+import { runCallback } from '../postgres/user-callback.ts';
 
 type Columns = Readonly<Record<string, unknown>>;
 

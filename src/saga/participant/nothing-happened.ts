@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import type { StepAttempt } from '../common/index.js';
+import type { StepAttempt } from '../common/index.ts';
 
 const TYPE = 'NothingHappened';
 

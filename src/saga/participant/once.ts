@@ -1,10 +1,10 @@
 /** The participant's rules on the library's own tables. */
 import type pg from 'pg';
-import { borrow, commit } from '../postgres/borrow.js';
-import { explainMissingTable } from '../postgres/migrate.js';
-import { withInnerFaults } from './inner-faults.js';
-import { participant } from './ledger.js';
-import type { Compensated, KeyedCall } from './ledger.js';
+import { borrow, commit } from '../postgres/borrow.ts';
+import { explainMissingTable } from '../postgres/migrate.ts';
+import { withInnerFaults } from './inner-faults.ts';
+import { participant } from './ledger.ts';
+import type { Compensated, KeyedCall } from './ledger.ts';
 
 const ledger = participant({
   effects: 'saga_effects',

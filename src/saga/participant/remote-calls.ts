@@ -1,7 +1,7 @@
 /** The rows of `saga_remote_calls`. Each statement stands alone, so no transaction is open during a call. */
 import type pg from 'pg';
-import { explainMissingTable } from '../postgres/migrate.js';
-import { prepared } from '../postgres/prepared.js';
+import { explainMissingTable } from '../postgres/migrate.ts';
+import { prepared } from '../postgres/prepared.ts';
 
 /** What is known of a step key. Times are in seconds, by the database's clock. */
 export interface RemoteRow {

@@ -4,13 +4,13 @@
  */
 import { ApplicationFailure } from '@temporalio/common';
 import type pg from 'pg';
-import { reasonOf } from '../../util/reason-of.js';
-import { fieldsOf, isPending, SAGA_FAILURES, warn, warnOfUnknown } from '../common/index.js';
-import type { StepAttempt } from '../common/index.js';
-import { innerFaults, withInnerFaults } from './inner-faults.js';
-import { retryOf } from './nothing-happened.js';
-import { remoteCalls } from './remote-calls.js';
-import type { RemoteRow } from './remote-calls.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import { fieldsOf, isPending, SAGA_FAILURES, warn, warnOfUnknown } from '../common/index.ts';
+import type { StepAttempt } from '../common/index.ts';
+import { innerFaults, withInnerFaults } from './inner-faults.ts';
+import { retryOf } from './nothing-happened.ts';
+import { remoteCalls } from './remote-calls.ts';
+import type { RemoteRow } from './remote-calls.ts';
 
 export interface RemoteCall {
   /** The step's key, or the compensation's. Send it as the idempotency key, or as your reference. */

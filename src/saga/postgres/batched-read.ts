@@ -1,6 +1,6 @@
 import DataLoader from 'dataloader';
 import type pg from 'pg';
-import { prepared } from './prepared.js';
+import { prepared } from './prepared.ts';
 
 const MAX_BATCH = 500;
 

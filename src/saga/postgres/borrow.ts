@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { isTransientPgError } from './errors.js';
+import { isTransientPgError } from './errors.ts';
 
 const ignore = (): void => undefined;
 

@@ -1,9 +1,9 @@
 /** The SQL of operator actions, and of the leases and results of the calls that they are about. */
-import type { Queryable } from '../../util/queryable.js';
-import { interventionOf, isTime } from '../common/index.js';
-import type { OperatorAction, SagaRef, StepRecord } from '../common/index.js';
-import { prepared } from './prepared.js';
-import type { SupportTables } from './table.js';
+import type { Queryable } from '../../util/queryable.ts';
+import { interventionOf, isTime } from '../common/index.ts';
+import type { OperatorAction, SagaRef, StepRecord } from '../common/index.ts';
+import { prepared } from './prepared.ts';
+import type { SupportTables } from './table.ts';
 
 export type Ref = Pick<SagaRef, 'tenant' | 'id'>;
 

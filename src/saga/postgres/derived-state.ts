@@ -10,10 +10,10 @@ import {
   isSettled,
   mergeStep,
   mergeSteps,
-} from '../common/index.js';
-import type { OperatorAction, StateField, StepRecord } from '../common/index.js';
-import type { StoredCall } from './calls.js';
-import type { SagaRow } from './table.js';
+} from '../common/index.ts';
+import type { OperatorAction, StateField, StepRecord } from '../common/index.ts';
+import type { StoredCall } from './calls.ts';
+import type { SagaRow } from './table.ts';
 
 export type RowState = Pick<SagaRow, 'status' | 'decision' | 'reason' | 'steps' | 'stepNotes'>;
 

@@ -1,10 +1,10 @@
 /** The SQL that lists a table's sagas, and that deletes finished ones. */
 import pg from 'pg';
-import { afterCommitId } from '../common/index.js';
-import type { SagaStatus } from '../common/index.js';
-import { supportOf } from './table.js';
-import type { SagaTable } from './table.js';
-import { IS_FAILING } from './waits.js';
+import { afterCommitId } from '../common/index.ts';
+import type { SagaStatus } from '../common/index.ts';
+import { supportOf } from './table.ts';
+import type { SagaTable } from './table.ts';
+import { IS_FAILING } from './waits.ts';
 
 export interface ListFilter {
   /** Default: all tenants. */

@@ -2,10 +2,10 @@ import { readdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import Postgrator from 'postgrator';
-import type { Queryable } from '../../util/queryable.js';
-import { reasonOf } from '../../util/reason-of.js';
-import { borrow } from './borrow.js';
-import { unreadableDates } from './errors.js';
+import type { Queryable } from '../../util/queryable.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { borrow } from './borrow.ts';
+import { unreadableDates } from './errors.ts';
 
 /** Numbered SQL files, and the table that records which of them have run. */
 export interface Migrations {

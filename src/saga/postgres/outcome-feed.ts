@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
-import { within } from '../../util/within.js';
-import { isBehindPooler, prepared } from './prepared.js';
-import type { StoredResponse } from './records.js';
+import { within } from '../../util/within.ts';
+import { isBehindPooler, prepared } from './prepared.ts';
+import type { StoredResponse } from './records.ts';
 
 export const OUTCOME_CHANNEL = 'saved_outcomes';
 

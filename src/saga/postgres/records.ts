@@ -1,12 +1,12 @@
 import type pg from 'pg';
-import type { Queryable } from '../../util/queryable.js';
-import type { RecordRef, SagaRef, SagaStatus } from '../common/index.js';
-import { batchedRead } from './batched-read.js';
-import { inTransaction } from './borrow.js';
-import { Overloaded } from './errors.js';
-import { prepared } from './prepared.js';
-import type { SagaTable } from './table.js';
-import { runCallback } from './user-callback.js';
+import type { Queryable } from '../../util/queryable.ts';
+import type { RecordRef, SagaRef, SagaStatus } from '../common/index.ts';
+import { batchedRead } from './batched-read.ts';
+import { inTransaction } from './borrow.ts';
+import { Overloaded } from './errors.ts';
+import { prepared } from './prepared.ts';
+import type { SagaTable } from './table.ts';
+import { runCallback } from './user-callback.ts';
 
 /** A request with an idempotency key. */
 /** What it takes to find a request's record. */

@@ -1,8 +1,8 @@
 /** What sagas have committed, in a table that the library owns whatever table has their rows. */
 import type pg from 'pg';
-import { batchedRead } from './batched-read.js';
-import type { Ref } from './calls.js';
-import { migrateIfMissing } from './migrate.js';
+import { batchedRead } from './batched-read.ts';
+import type { Ref } from './calls.ts';
+import { migrateIfMissing } from './migrate.ts';
 
 export type Results = ReturnType<typeof createResults>;
 

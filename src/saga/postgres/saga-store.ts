@@ -1,8 +1,8 @@
 import type pg from 'pg';
-import type { StoreListener } from './state-writes.js';
-import { createStore } from './store.js';
-import { defaultTable } from './table.js';
-import type { SagaTable, StoredSaga } from './table.js';
+import type { StoreListener } from './state-writes.ts';
+import { createStore } from './store.ts';
+import { defaultTable } from './table.ts';
+import type { SagaTable, StoredSaga } from './table.ts';
 
 /** Only a type has this key. It keeps the store of one saga from being bound to a saga with another input. */
 declare const INPUT: unique symbol;

@@ -1,7 +1,7 @@
 /** The store's writes that move a saga on: its decision, its waits, its stuck calls and its end. */
 import type pg from 'pg';
-import type { Queryable } from '../../util/queryable.js';
-import { isFinal, persistentFieldOf, withLatestActions } from '../common/index.js';
+import type { Queryable } from '../../util/queryable.ts';
+import { isFinal, persistentFieldOf, withLatestActions } from '../common/index.ts';
 import type {
   Decision,
   OperatorAction,
@@ -10,24 +10,24 @@ import type {
   SagaOutcome,
   SagaRef,
   StepRecord,
-} from '../common/index.js';
-import { inTransaction } from './borrow.js';
-import { createCalls } from './calls.js';
-import type { Ref } from './calls.js';
-import { resolvedIn } from './derived-state.js';
-import type { Report, RowState } from './derived-state.js';
-import { announceOutcome, announceProgress } from './outcome-feed.js';
-import { prepared } from './prepared.js';
-import { keyOf, recordValuesOf } from './records.js';
-import type { StoredResponse } from './records.js';
-import type { Results } from './results.js';
-import type { Statements } from './statements.js';
-import { CallInFlight, createStepWriter, stepsForRun } from './step-writer.js';
-import type { Change, Changed } from './step-writer.js';
-import { createStuckCalls } from './stuck-calls.js';
-import type { Amend } from './stuck-calls.js';
-import { supportOf } from './table.js';
-import type { SagaRow, SagaTable, StoredSaga } from './table.js';
+} from '../common/index.ts';
+import { inTransaction } from './borrow.ts';
+import { createCalls } from './calls.ts';
+import type { Ref } from './calls.ts';
+import { resolvedIn } from './derived-state.ts';
+import type { Report, RowState } from './derived-state.ts';
+import { announceOutcome, announceProgress } from './outcome-feed.ts';
+import { prepared } from './prepared.ts';
+import { keyOf, recordValuesOf } from './records.ts';
+import type { StoredResponse } from './records.ts';
+import type { Results } from './results.ts';
+import type { Statements } from './statements.ts';
+import { CallInFlight, createStepWriter, stepsForRun } from './step-writer.ts';
+import type { Change, Changed } from './step-writer.ts';
+import { createStuckCalls } from './stuck-calls.ts';
+import type { Amend } from './stuck-calls.ts';
+import { supportOf } from './table.ts';
+import type { SagaRow, SagaTable, StoredSaga } from './table.ts';
 
 export interface OutcomeWrite {
   readonly outcome: SagaOutcome;

@@ -1,6 +1,6 @@
-import { columnsOf, supportOf } from './table.js';
-import type { SagaTable } from './table.js';
-import { IS_FAILING, IS_WAITING, waitStatements } from './waits.js';
+import { columnsOf, supportOf } from './table.ts';
+import type { SagaTable } from './table.ts';
+import { IS_FAILING, IS_WAITING, waitStatements } from './waits.ts';
 
 const STATE = 'o.status, o.decision, o.reason, o.steps, o.step_notes as "stepNotes"';
 

@@ -10,14 +10,14 @@ import {
   NO_ACTION,
   persistentFieldOf,
   withLatestActions,
-} from '../common/index.js';
-import type { OperatorAction, StateField, StepRecord } from '../common/index.js';
-import type { CallFacts, Calls, Ref } from './calls.js';
-import { deriveStatus, deriveSteps, resolvedIn } from './derived-state.js';
-import type { Report, RowState } from './derived-state.js';
-import { prepared } from './prepared.js';
-import type { Statements } from './statements.js';
-import type { StoredSaga } from './table.js';
+} from '../common/index.ts';
+import type { OperatorAction, StateField, StepRecord } from '../common/index.ts';
+import type { CallFacts, Calls, Ref } from './calls.ts';
+import { deriveStatus, deriveSteps, resolvedIn } from './derived-state.ts';
+import type { Report, RowState } from './derived-state.ts';
+import { prepared } from './prepared.ts';
+import type { Statements } from './statements.ts';
+import type { StoredSaga } from './table.ts';
 
 export interface Change extends Report {
   /** Decides to compensate, unless the saga is decided. */

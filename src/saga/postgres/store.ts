@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { Queryable } from '../../util/queryable.js';
+import type { Queryable } from '../../util/queryable.ts';
 import type {
   Committed,
   RecordRef,
@@ -7,21 +7,21 @@ import type {
   SagaRef,
   SagaStatus,
   StepNotes,
-} from '../common/index.js';
-import { batchedRead } from './batched-read.js';
-import type { Ref } from './calls.js';
-import { createLeases } from './leases.js';
-import { listQuery, retentionStatements } from './lists.js';
-import type { ListOptions } from './lists.js';
-import { explainMissingTable, NotMigrated } from './migrate.js';
-import { createRecords, recordValuesOf } from './records.js';
-import type { RowWrites } from './records.js';
-import { createResults } from './results.js';
-import { createStateWrites } from './state-writes.js';
-import type { StoreListener } from './state-writes.js';
-import { statementsFor } from './statements.js';
-import { supportOf, toSagaRow } from './table.js';
-import type { Columns, SagaRow, SagaTable, StoredSaga } from './table.js';
+} from '../common/index.ts';
+import { batchedRead } from './batched-read.ts';
+import type { Ref } from './calls.ts';
+import { createLeases } from './leases.ts';
+import { listQuery, retentionStatements } from './lists.ts';
+import type { ListOptions } from './lists.ts';
+import { explainMissingTable, NotMigrated } from './migrate.ts';
+import { createRecords, recordValuesOf } from './records.ts';
+import type { RowWrites } from './records.ts';
+import { createResults } from './results.ts';
+import { createStateWrites } from './state-writes.ts';
+import type { StoreListener } from './state-writes.ts';
+import { statementsFor } from './statements.ts';
+import { supportOf, toSagaRow } from './table.ts';
+import type { Columns, SagaRow, SagaTable, StoredSaga } from './table.ts';
 
 /** Thousands of sagas may wait for an operator for days, so the reconciler checks them less often. */
 const ATTENTION_INTERVAL_SECONDS = 60;

@@ -1,10 +1,10 @@
 /** Keeps a resolve from racing a call: no attempt runs without a lease, and none gets one once a resolve is stored. */
 import type pg from 'pg';
-import { isFinal } from '../common/index.js';
-import type { Intervention, StateField, StepRecord } from '../common/index.js';
-import type { AttemptEnd, Calls, LeaseRequest, Ref, StoredAction } from './calls.js';
-import type { RowState } from './derived-state.js';
-import type { Change, Changed } from './step-writer.js';
+import { isFinal } from '../common/index.ts';
+import type { Intervention, StateField, StepRecord } from '../common/index.ts';
+import type { AttemptEnd, Calls, LeaseRequest, Ref, StoredAction } from './calls.ts';
+import type { RowState } from './derived-state.ts';
+import type { Change, Changed } from './step-writer.ts';
 
 export interface ActionRequest extends Omit<Intervention, 'at'> {
   /** Default: the stuck step. */

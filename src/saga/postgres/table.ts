@@ -5,8 +5,8 @@ import type {
   SagaStatus,
   StepNotes,
   StepRecord,
-} from '../common/index.js';
-import { unreadableDates } from './errors.js';
+} from '../common/index.ts';
+import { unreadableDates } from './errors.ts';
 
 export type Columns = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 /** The SQL on sagas that wait for an outside event. A row's `updated_at` is when its wait began. */
-import { ITEM_SEPARATOR, WORKFLOW_NOTE } from '../common/index.js';
-import type { SagaTable } from './table.js';
+import { ITEM_SEPARATOR, WORKFLOW_NOTE } from '../common/index.ts';
+import type { SagaTable } from './table.ts';
 
 const WAITING_STEP =
   '$[*] ? (@.state == "running" && exists(@.waitingSince) && !exists(@.endedAt))';

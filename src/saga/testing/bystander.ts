@@ -1,8 +1,8 @@
 /** Finds a compensation that also reverses the effects of an earlier, confirmed saga: the bystander. */
-import { describeCalls } from './findings.js';
-import type { Finding } from './findings.js';
-import { inUnits } from './measure.js';
-import type { Measured } from './measure.js';
+import { describeCalls } from './findings.ts';
+import type { Finding } from './findings.ts';
+import { inUnits } from './measure.ts';
+import type { Measured } from './measure.ts';
 
 /** @param normal the trial in which nothing failed. Its changes are each step's unit. */
 export function judgeBystander(

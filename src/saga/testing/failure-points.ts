@@ -1,5 +1,5 @@
-import { afterCommitOf, partsOf, planFor } from '../common/index.js';
-import type { SagaDefinition, StepDefinition } from '../common/index.js';
+import { afterCommitOf, partsOf, planFor } from '../common/index.ts';
+import type { SagaDefinition, StepDefinition } from '../common/index.ts';
 
 export type Fault =
   /** The service rejects the step. */

@@ -1,15 +1,15 @@
 /** Makes one call of a user's activity, records it, and injects the trial's fault if the call is its target. */
 import { AsyncResource } from 'node:async_hooks';
 import { activityInfo } from '@temporalio/activity';
-import { reasonOf } from '../../util/reason-of.js';
-import { isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.js';
-import { partsOf, pending, SAGA_FAILURES, stepOf } from '../common/index.js';
-import type { SagaDefinition } from '../common/index.js';
-import { innerFaults } from '../participant/inner-faults.js';
-import type { InnerFaults } from '../participant/inner-faults.js';
-import { final, retryable } from './injected.js';
-import { isTerminating } from './trial.js';
-import type { Call, Trial } from './trial.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import { isProgrammingError, ownFramesOf, stackOf } from '../../util/stack-trace.ts';
+import { partsOf, pending, SAGA_FAILURES, stepOf } from '../common/index.ts';
+import type { SagaDefinition } from '../common/index.ts';
+import { innerFaults } from '../participant/inner-faults.ts';
+import type { InnerFaults } from '../participant/inner-faults.ts';
+import { final, retryable } from './injected.ts';
+import { isTerminating } from './trial.ts';
+import type { Call, Trial } from './trial.ts';
 
 /** If no fault is injected, a bug that comes this often ends its step, so that the test need not wait for the deadline. */
 const MAX_BUG_REPEATS = 3;

@@ -1,6 +1,6 @@
-import type { FailurePoint } from './failure-points.js';
-import type { TrialResult } from './run-trial.js';
-import type { Call, Trial } from './trial.js';
+import type { FailurePoint } from './failure-points.ts';
+import type { TrialResult } from './run-trial.ts';
+import type { Call, Trial } from './trial.ts';
 
 export interface Finding {
   /** The name of the failure point. */

@@ -1,6 +1,6 @@
 /** Runs a saga through each of its failure points, and reports leaked and doubled effects. */
-export { failurePoints } from './failure-points.js';
-export type { FailurePoint } from './failure-points.js';
-export type { Finding } from './findings.js';
-export { createTestKit, SagaCheckError } from './kit.js';
-export type { TestKit, TestKitOptions } from './kit.js';
+export { failurePoints } from './failure-points.ts';
+export type { FailurePoint } from './failure-points.ts';
+export type { Finding } from './findings.ts';
+export { createTestKit, SagaCheckError } from './kit.ts';
+export type { TestKit, TestKitOptions } from './kit.ts';

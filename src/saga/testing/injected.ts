@@ -1,6 +1,6 @@
 /** The failures that the kit throws in place of a result. */
 import { ApplicationFailure } from '@temporalio/common';
-import { SAGA_FAILURES } from '../common/index.js';
+import { SAGA_FAILURES } from '../common/index.ts';
 
 const INJECTED = { message: 'Injected by the test kit', category: 'BENIGN' } as const;
 

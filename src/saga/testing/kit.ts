@@ -2,17 +2,17 @@ import { randomUUID } from 'node:crypto';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import type { WorkerOptions } from '@temporalio/worker';
 import pLimit from 'p-limit';
-import { reasonOf } from '../../util/reason-of.js';
-import type { Limits, SagaDefinition, StepExecution } from '../common/index.js';
-import { judgeBystander } from './bystander.js';
-import { failurePoints, NO_FAILURE } from './failure-points.js';
-import type { FailurePoint } from './failure-points.js';
-import { innerCallId } from './faulty-call.js';
-import type { Finding } from './findings.js';
-import { findingsOf, measure, requireMeasures } from './measure.js';
-import type { Measured } from './measure.js';
-import { createKitWorker, registerSearchAttributes } from './worker.js';
-import type { Started } from './worker.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import type { Limits, SagaDefinition, StepExecution } from '../common/index.ts';
+import { judgeBystander } from './bystander.ts';
+import { failurePoints, NO_FAILURE } from './failure-points.ts';
+import type { FailurePoint } from './failure-points.ts';
+import { innerCallId } from './faulty-call.ts';
+import type { Finding } from './findings.ts';
+import { findingsOf, measure, requireMeasures } from './measure.ts';
+import type { Measured } from './measure.ts';
+import { createKitWorker, registerSearchAttributes } from './worker.ts';
+import type { Started } from './worker.ts';
 
 type Measure<Input> = (input: Input) => number | Promise<number>;
 

@@ -9,16 +9,16 @@ import {
   limitsWith,
   partsOf,
   planFor,
-} from '../common/index.js';
-import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.js';
-import type { FailurePoint } from './failure-points.js';
-import { judgeStep, judgeWorkflow } from './findings.js';
-import type { Finding } from './findings.js';
-import { runTrial, TIMEOUT_MS } from './run-trial.js';
-import type { TrialResult } from './run-trial.js';
-import { createTrial } from './trial.js';
-import type { Trial } from './trial.js';
-import type { Started } from './worker.js';
+} from '../common/index.ts';
+import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.ts';
+import type { FailurePoint } from './failure-points.ts';
+import { judgeStep, judgeWorkflow } from './findings.ts';
+import type { Finding } from './findings.ts';
+import { runTrial, TIMEOUT_MS } from './run-trial.ts';
+import type { TrialResult } from './run-trial.ts';
+import { createTrial } from './trial.ts';
+import type { Trial } from './trial.ts';
+import type { Started } from './worker.ts';
 
 /** The deadlines are short, because a server without time skipping waits for them if an activity keeps failing. */
 const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowFailedError } from '@temporalio/client';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { rootCause, TerminatedFailure } from '@temporalio/common';
-import { ownFramesOf } from '../../util/stack-trace.js';
-import { isOutcome, repairWorkflowId } from '../common/index.js';
-import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.js';
-import type { Trial } from './trial.js';
+import { ownFramesOf } from '../../util/stack-trace.ts';
+import { isOutcome, repairWorkflowId } from '../common/index.ts';
+import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.ts';
+import type { Trial } from './trial.ts';
 
 const POLL_MS = 250;
 

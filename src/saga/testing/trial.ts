@@ -1,12 +1,12 @@
 /** One saga with one failure point. It stands in for Postgres, and interrupts the workflow. */
 import { activityInfo } from '@temporalio/activity';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
-import { isWaiting, partsOf, WAKE_SIGNAL } from '../common/index.js';
-import type { Decision, SagaDefinition, SagaWrite } from '../common/index.js';
-import { execution } from '../worker/execution.js';
-import type { FailurePoint } from './failure-points.js';
-import { retryable } from './injected.js';
-import { sendAndWait, terminateBeforeRetry } from './interruptions.js';
+import { isWaiting, partsOf, WAKE_SIGNAL } from '../common/index.ts';
+import type { Decision, SagaDefinition, SagaWrite } from '../common/index.ts';
+import { execution } from '../worker/execution.ts';
+import type { FailurePoint } from './failure-points.ts';
+import { retryable } from './injected.ts';
+import { sendAndWait, terminateBeforeRetry } from './interruptions.ts';
 
 const TERMINATE_WITHIN_MS = 10_000;
 

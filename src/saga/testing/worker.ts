@@ -1,12 +1,12 @@
 import type { Connection } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { ActivityInterceptorsFactory, WorkerOptions } from '@temporalio/worker';
-import { afterCommitOf, pendingSteps, persistentFieldOf } from '../common/index.js';
-import type { SagaDefinition, SagaRef, SagaStart, StoreActivities } from '../common/index.js';
-import { requireActivities } from '../worker/setup-checks.js';
-import { stepInterceptor } from '../worker/step-interceptor.js';
-import { callWithFault } from './faulty-call.js';
-import type { Trial } from './trial.js';
+import { afterCommitOf, pendingSteps, persistentFieldOf } from '../common/index.ts';
+import type { SagaDefinition, SagaRef, SagaStart, StoreActivities } from '../common/index.ts';
+import { requireActivities } from '../worker/setup-checks.ts';
+import { stepInterceptor } from '../worker/step-interceptor.ts';
+import { callWithFault } from './faulty-call.ts';
+import type { Trial } from './trial.ts';
 
 /** `temporal.api.enums.v1.IndexedValueType` */
 const KEYWORD = 2;

@@ -1,8 +1,8 @@
 /** What a worker notes about an attempt, in the fields of a step's record. */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { detailsOf, errorText, findStep, isPending, SAGA_FAILURES } from '../common/index.js';
-import type { SagaDefinition, StepContext, StepRecord, StepResult } from '../common/index.js';
+import { detailsOf, errorText, findStep, isPending, SAGA_FAILURES } from '../common/index.ts';
+import type { SagaDefinition, StepContext, StepRecord, StepResult } from '../common/index.ts';
 
 type Note = Partial<StepRecord>;
 

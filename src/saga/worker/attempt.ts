@@ -1,9 +1,9 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, CancelledFailure } from '@temporalio/common';
-import { reasonOf } from '../../util/reason-of.js';
-import { isProgrammingError, stackOf } from '../../util/stack-trace.js';
-import { allowedDelayMs, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.js';
-import type { StepAttempt, StepContext } from '../common/index.js';
+import { reasonOf } from '../../util/reason-of.ts';
+import { isProgrammingError, stackOf } from '../../util/stack-trace.ts';
+import { allowedDelayMs, REPORT_MARGIN_MS, SAGA_FAILURES } from '../common/index.ts';
+import type { StepAttempt, StepContext } from '../common/index.ts';
 
 /** After this many attempts, a stuck compensation's own backoff is longer than any delay that a service may request. */
 const SHORT_BACKOFFS = 7;

@@ -1,5 +1,5 @@
 import { activityInfo } from '@temporalio/activity';
-import type { RunContext } from '../common/index.js';
+import type { RunContext } from '../common/index.ts';
 
 /** The workflow run that called the current activity. */
 export function execution(): { readonly workflowId: string; readonly runId: string } {

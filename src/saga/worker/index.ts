@@ -1,32 +1,32 @@
 /** The Temporal worker plugin that runs sagas. */
 import type { WorkerPlugin } from '@temporalio/worker';
-import { withAfterCommit } from '../client/bind.js';
-import type { BoundSaga, SagaRuntime } from '../client/bound-saga.js';
-import { reconcileOnce } from '../client/recovery/reconciler.js';
-import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
-import { withinTimeLimit } from '../client/temporal/calls.js';
-import { leaseCall, recallRow } from './leased-call.js';
-import { keepLeasedRounds } from './leased-rounds.js';
-import type { LeasedRounds } from './leased-rounds.js';
-import { lowerPriorityOfRetries } from './lower-priority.js';
-import { createMaintenance } from './maintenance-activities.js';
-import { createNoteWriter } from './note-writer.js';
-import { keepSchedules } from './schedules.js';
-import type { ScheduleSettings } from './schedules.js';
+import { withAfterCommit } from '../client/bind.ts';
+import type { BoundSaga, SagaRuntime } from '../client/bound-saga.ts';
+import { reconcileOnce } from '../client/recovery/reconciler.ts';
+import type { MaintenanceOptions } from '../client/recovery/reconciler.ts';
+import { withinTimeLimit } from '../client/temporal/calls.ts';
+import { leaseCall, recallRow } from './leased-call.ts';
+import { keepLeasedRounds } from './leased-rounds.ts';
+import type { LeasedRounds } from './leased-rounds.ts';
+import { lowerPriorityOfRetries } from './lower-priority.ts';
+import { createMaintenance } from './maintenance-activities.ts';
+import { createNoteWriter } from './note-writer.ts';
+import { keepSchedules } from './schedules.ts';
+import type { ScheduleSettings } from './schedules.ts';
 import {
   requireActivities,
   requireFreeNames,
   requireTaskQueue,
   requireWorkflows,
-} from './setup-checks.js';
-import { stepInterceptor } from './step-interceptor.js';
-import type { AttemptListener, AttemptReport } from './step-interceptor.js';
-import { createStoreActivities } from './store-activities.js';
-import type { BeforeCommit } from './store-activities.js';
-import { WAIT_ROUND_SECONDS, checkWaits } from './wait-checks.js';
+} from './setup-checks.ts';
+import { stepInterceptor } from './step-interceptor.ts';
+import type { AttemptListener, AttemptReport } from './step-interceptor.ts';
+import { createStoreActivities } from './store-activities.ts';
+import type { BeforeCommit } from './store-activities.ts';
+import { WAIT_ROUND_SECONDS, checkWaits } from './wait-checks.ts';
 
 export type { AttemptReport };
-export type { Pending, StepAttempt } from '../common/index.js';
+export type { Pending, StepAttempt } from '../common/index.ts';
 
 /** The SDK's own throttle would delay heartbeats, and a cancel arrives with a heartbeat. */
 const MAX_HEARTBEAT_DELAY_MS = 1_000;

@@ -1,8 +1,8 @@
 /** Temporal ends an activity with an attempt's own error if no retry fits, even if the queue has used up the deadline. */
 import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { SAGA_FAILURES } from '../common/index.js';
-import type { StepContext } from '../common/index.js';
+import { SAGA_FAILURES } from '../common/index.ts';
+import type { StepContext } from '../common/index.ts';
 
 const LATE_SHARE_OF_DEADLINE = 0.25;
 

@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { activityInfo, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
-import { within } from '../../util/within.js';
-import type { SagaRuntime } from '../client/bound-saga.js';
-import type { Outdated } from '../client/recovery/sync-from-history.js';
+import { within } from '../../util/within.ts';
+import type { SagaRuntime } from '../client/bound-saga.ts';
+import type { Outdated } from '../client/recovery/sync-from-history.ts';
 import {
   detailsOf,
   earlierRunOf,
@@ -17,13 +17,13 @@ import {
   persistentFieldOf,
   REPORT_MARGIN_MS,
   SAGA_FAILURES,
-} from '../common/index.js';
-import type { SagaDefinition, StepContext, StepRecord } from '../common/index.js';
-import type { AttemptEnd } from '../postgres/calls.js';
-import type { OpenSaga } from '../postgres/store.js';
-import { CallInFlight, stepsForRun } from '../postgres/step-writer.js';
-import type { Changed } from '../postgres/step-writer.js';
-import { execution, runOf } from './execution.js';
+} from '../common/index.ts';
+import type { SagaDefinition, StepContext, StepRecord } from '../common/index.ts';
+import type { AttemptEnd } from '../postgres/calls.ts';
+import type { OpenSaga } from '../postgres/store.ts';
+import { CallInFlight, stepsForRun } from '../postgres/step-writer.ts';
+import type { Changed } from '../postgres/step-writer.ts';
+import { execution, runOf } from './execution.ts';
 
 /** Covers the time between taking the lease and starting the call, and between its end and the release. */
 const LEASE_MARGIN_MS = 2_000;

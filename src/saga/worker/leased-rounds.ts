@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Leases } from '../postgres/leases.js';
+import type { Leases } from '../postgres/leases.ts';
 
 /** The delay after a failure, such as an outage of Postgres. */
 const RETRY_MS = 5_000;

@@ -3,10 +3,10 @@ import type { Info } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import { withinTimeLimit } from '../client/temporal/calls.js';
-import { grpcErrorOf } from '../client/temporal/errors.js';
-import { PRIORITIES, REPORT_MARGIN_MS } from '../common/index.js';
-import { execution } from './execution.js';
+import { withinTimeLimit } from '../client/temporal/calls.ts';
+import { grpcErrorOf } from '../client/temporal/errors.ts';
+import { PRIORITIES, REPORT_MARGIN_MS } from '../common/index.ts';
+import { execution } from './execution.ts';
 
 const PREFERRED_ATTEMPTS = 3;
 

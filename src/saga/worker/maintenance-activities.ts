@@ -1,9 +1,9 @@
 import { cancellationSignal, heartbeat, log } from '@temporalio/activity';
-import type { BoundSaga } from '../client/bound-saga.js';
-import { purgeOnce } from '../client/purge.js';
-import { reconcileOnce } from '../client/recovery/reconciler.js';
-import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
-import type { MaintenanceActivities } from '../common/index.js';
+import type { BoundSaga } from '../client/bound-saga.ts';
+import { purgeOnce } from '../client/purge.ts';
+import { reconcileOnce } from '../client/recovery/reconciler.ts';
+import type { MaintenanceOptions } from '../client/recovery/reconciler.ts';
+import type { MaintenanceActivities } from '../common/index.ts';
 
 /** Temporal Cloud bills each heartbeat, so a short run sends none. */
 const HEARTBEAT_EVERY_MS = 10_000;

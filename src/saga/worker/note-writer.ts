@@ -1,6 +1,6 @@
-import type { SagaRef, StepNotes, StepRecord } from '../common/index.js';
-import type { SagaStore } from '../postgres/saga-store.js';
-import type { NotedSaga } from '../postgres/store.js';
+import type { SagaRef, StepNotes, StepRecord } from '../common/index.ts';
+import type { SagaStore } from '../postgres/saga-store.ts';
+import type { NotedSaga } from '../postgres/store.ts';
 
 /** A saga that ends within this time costs no write. */
 const DELAY_MS = 100;

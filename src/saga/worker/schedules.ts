@@ -1,8 +1,8 @@
 import { ScheduleAlreadyRunning, ScheduleNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleOptions } from '@temporalio/client';
-import { keepDoing } from '../../util/keep-doing.js';
-import { withinTimeLimit } from '../client/temporal/calls.js';
-import { TemporalTimeout } from '../client/temporal/errors.js';
+import { keepDoing } from '../../util/keep-doing.ts';
+import { withinTimeLimit } from '../client/temporal/calls.ts';
+import { TemporalTimeout } from '../client/temporal/errors.ts';
 
 /** Schedules are lost with Temporal's data. */
 const PACE = { intervalMs: 20_000, retryMs: 2_000 };

@@ -1,9 +1,9 @@
 /** Finds mistakes in a worker's options and sagas, which would otherwise show only in an incident. */
 import { createRequire } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { SagaRuntime } from '../client/bound-saga.js';
-import { findStep, similarTo, warn } from '../common/index.js';
-import type { SagaDefinition } from '../common/index.js';
+import type { SagaRuntime } from '../client/bound-saga.ts';
+import { findStep, similarTo, warn } from '../common/index.ts';
+import type { SagaDefinition } from '../common/index.ts';
 
 /** @throws TypeError if a step or a compensation has no activity. */
 export function requireActivities(definition: SagaDefinition, activities: object): void {

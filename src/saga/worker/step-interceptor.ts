@@ -1,7 +1,7 @@
 import { activityInfo, cancellationSignal, log } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
-import { within } from '../../util/within.js';
+import { within } from '../../util/within.ts';
 import {
   earlierRunOf,
   findStep,
@@ -14,7 +14,7 @@ import {
   SAGA_FAILURES,
   stepOf,
   withLatestActions,
-} from '../common/index.js';
+} from '../common/index.ts';
 import type {
   RejectionDetails,
   SagaDefinition,
@@ -24,13 +24,13 @@ import type {
   StepRecord,
   StepResult,
   StepState,
-} from '../common/index.js';
-import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.js';
-import { runAttempt } from './attempt.js';
-import { runOf } from './execution.js';
-import { isLate, markLate } from './late-attempt.js';
-import type { CallOutcome, Leased, Row } from './leased-call.js';
-import { warnOfMisspeltDetails } from './setup-checks.js';
+} from '../common/index.ts';
+import { noteOfError, noteOfResult, noteOfStart } from './attempt-notes.ts';
+import { runAttempt } from './attempt.ts';
+import { runOf } from './execution.ts';
+import { isLate, markLate } from './late-attempt.ts';
+import type { CallOutcome, Leased, Row } from './leased-call.ts';
+import { warnOfMisspeltDetails } from './setup-checks.ts';
 
 export interface AttemptReport extends Pick<
   StepContext,

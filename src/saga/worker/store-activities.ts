@@ -1,17 +1,17 @@
 import { log } from '@temporalio/activity';
-import { within } from '../../util/within.js';
-import type { BoundSaga, SagaRuntime } from '../client/bound-saga.js';
-import { ResponseFailed } from '../client/outcomes.js';
+import { within } from '../../util/within.ts';
+import type { BoundSaga, SagaRuntime } from '../client/bound-saga.ts';
+import { ResponseFailed } from '../client/outcomes.ts';
 import {
   cancelledOutcome,
   confirmedOutcome,
   earlierRunOf,
   hasOptionalSteps,
   isReset,
-} from '../common/index.js';
-import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.js';
-import { execution, runOf } from './execution.js';
-import { retryIfInFlight } from './leased-call.js';
+} from '../common/index.ts';
+import type { Decision, SagaOutcome, SagaWrite, StoreActivities } from '../common/index.ts';
+import { execution, runOf } from './execution.ts';
+import { retryIfInFlight } from './leased-call.ts';
 
 /** A write waits for its signals for half the timeout of a local activity. The signals go on after it. */
 const RELEASE_WAIT_MS = 1_000;

@@ -1,10 +1,10 @@
 /** Checks waiting sagas outside their workflows, and wakes those that can go on. */
 import pLimit from 'p-limit';
-import { within } from '../../util/within.js';
-import type { SagaRuntime } from '../client/bound-saga.js';
-import type { MaintenanceOptions } from '../client/recovery/reconciler.js';
-import { findStep, isWaiting } from '../common/index.js';
-import type { OpenSaga } from '../postgres/store.js';
+import { within } from '../../util/within.ts';
+import type { SagaRuntime } from '../client/bound-saga.ts';
+import type { MaintenanceOptions } from '../client/recovery/reconciler.ts';
+import { findStep, isWaiting } from '../common/index.ts';
+import type { OpenSaga } from '../postgres/store.ts';
 
 export const WAIT_ROUND_SECONDS = 2;
 

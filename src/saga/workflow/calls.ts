@@ -1,6 +1,6 @@
 import { ActivityCancellationType, workflowInfo } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
-import { reasonOf } from '../../util/reason-of.js';
+import { reasonOf } from '../../util/reason-of.ts';
 import {
   errorText,
   FIRST_BACKOFF_MS,
@@ -13,22 +13,22 @@ import {
   RESTORED_AFTER_MS,
   ROW_CHECK_MS,
   stepOf,
-} from '../common/index.js';
+} from '../common/index.ts';
 import type {
   SagaDefinition,
   SagaStart,
   StepContext,
   StepLimits,
   StepResult,
-} from '../common/index.js';
-import { callSummary, ifShown, labelsOf } from './display.js';
-import { runLocally } from './local-step.js';
-import type { StepCall } from './local-step.js';
-import { BEHIND_ALL, withBegunPriority } from './priority.js';
-import type { Progress } from './progress.js';
-import { schedule, toStepResult } from './schedule.js';
-import { scheduleStep } from './start-over.js';
-import { storeWrites } from './store-writes.js';
+} from '../common/index.ts';
+import { callSummary, ifShown, labelsOf } from './display.ts';
+import { runLocally } from './local-step.ts';
+import type { StepCall } from './local-step.ts';
+import { BEHIND_ALL, withBegunPriority } from './priority.ts';
+import type { Progress } from './progress.ts';
+import { schedule, toStepResult } from './schedule.ts';
+import { scheduleStep } from './start-over.ts';
+import { storeWrites } from './store-writes.ts';
 
 /** A long outage leaves thousands of stuck compensations. They retry rarely, behind all other activities. */
 const STUCK_RETRY = { initialInterval: FIRST_BACKOFF_MS, maximumInterval: MAX_STUCK_BACKOFF_MS };

@@ -1,6 +1,6 @@
 /** Texts for the Web UI. */
-import { stepOf } from '../common/index.js';
-import type { SagaDefinition, SagaStatus, StepLabels, StepRecord } from '../common/index.js';
+import { stepOf } from '../common/index.ts';
+import type { SagaDefinition, SagaStatus, StepLabels, StepRecord } from '../common/index.ts';
 
 /** Calls a saga's own function. One that throws must not fail the workflow task, which would block compensations. */
 export function ifShown<T>(show: () => T): T | undefined {

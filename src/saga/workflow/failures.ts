@@ -1,5 +1,5 @@
 import { ActivityFailure, ApplicationFailure } from '@temporalio/workflow';
-import type { RejectionDetails, StepDefinition } from '../common/index.js';
+import type { RejectionDetails, StepDefinition } from '../common/index.ts';
 
 /** Returns what the activity itself threw, or undefined after a timeout or a cancel. */
 export function applicationFailureOf(error: unknown): ApplicationFailure | undefined {

@@ -2,7 +2,7 @@
  * What the flags in a workflow's input turn on. Histories store the flags, so their names cannot change. Name a new flag
  * after its behaviour.
  */
-import type { SagaStart } from '../common/index.js';
+import type { SagaStart } from '../common/index.ts';
 
 /** Whether a step starts over if its deadline has passed in the task queue. */
 export const outlastsBacklogs = ({ isPrioritized }: SagaStart): boolean => Boolean(isPrioritized);

@@ -1,17 +1,17 @@
 import { CancellationScope } from '@temporalio/workflow';
-import { afterCommitOf, cancelledOutcome, CONFIRMED, stepOf } from '../common/index.js';
+import { afterCommitOf, cancelledOutcome, CONFIRMED, stepOf } from '../common/index.ts';
 import type {
   Committed,
   SagaDefinition,
   SagaOutcome,
   SagaStart,
   StepResult,
-} from '../common/index.js';
-import { sagaCalls } from './calls.js';
-import { rejectionOf } from './failures.js';
-import { openPersistentCalls } from './persistent-calls.js';
-import { trackProgress } from './progress.js';
-import { openWaits } from './waits.js';
+} from '../common/index.ts';
+import { sagaCalls } from './calls.ts';
+import { rejectionOf } from './failures.ts';
+import { openPersistentCalls } from './persistent-calls.ts';
+import { trackProgress } from './progress.ts';
+import { openWaits } from './waits.ts';
 
 /**
  * Makes the workflow of a saga from `defineForwardSaga`. Export it under both of the saga's workflow types: a repair

@@ -1,5 +1,5 @@
 /** The part of the library that runs in the workflow sandbox. */
-export { defineForwardSaga, defineSaga } from '../common/index.js';
+export { defineForwardSaga, defineSaga } from '../common/index.ts';
 // With `declaration: true`, the compiler must name these in a workflow file's exports.
 export type {
   Committed,
@@ -7,8 +7,8 @@ export type {
   SagaOutcome,
   SagaStart,
   TypedSaga,
-} from '../common/index.js';
-export { afterCommitWorkflow, forwardWorkflow } from './forward.js';
-export { purgeRecords, reconcileSagas } from './maintenance.js';
-export type { Saga, SagaSteps } from './saga-types.js';
-export { openSaga, repairWorkflow, sagaWorkflow } from './workflows.js';
+} from '../common/index.ts';
+export { afterCommitWorkflow, forwardWorkflow } from './forward.ts';
+export { purgeRecords, reconcileSagas } from './maintenance.ts';
+export type { Saga, SagaSteps } from './saga-types.ts';
+export { openSaga, repairWorkflow, sagaWorkflow } from './workflows.ts';

@@ -13,9 +13,9 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
-import { allowedDelayMs, FIRST_BACKOFF_MS, maxBackoffMs } from '../common/index.js';
-import type { StepContext } from '../common/index.js';
-import { requestedDelayMs } from './failures.js';
+import { allowedDelayMs, FIRST_BACKOFF_MS, maxBackoffMs } from '../common/index.ts';
+import type { StepContext } from '../common/index.ts';
+import { requestedDelayMs } from './failures.ts';
 
 /**
  * The first task sees three events: the workflow's start, and the task's scheduling and start. A task that was lost

@@ -1,5 +1,5 @@
 import { proxyActivities } from '@temporalio/workflow';
-import type { MaintenanceActivities } from '../common/index.js';
+import type { MaintenanceActivities } from '../common/index.ts';
 
 const { reconcile, purge } = proxyActivities<MaintenanceActivities>({
   startToCloseTimeout: '10 minutes',

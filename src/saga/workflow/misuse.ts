@@ -1,5 +1,5 @@
 /** Says which mistake in a workflow has led to a call at the wrong time. */
-import type { Failure } from './step-runs.js';
+import type { Failure } from './step-runs.ts';
 
 export type Phase =
   | { readonly is: 'running' | 'broken' }

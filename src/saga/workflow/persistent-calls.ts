@@ -17,20 +17,20 @@ import {
   partsOf,
   persistentFieldOf,
   withAction,
-} from '../common/index.js';
+} from '../common/index.ts';
 import type {
   OperatorAction,
   SagaDefinition,
   SagaStart,
   StepRecord,
   StepResult,
-} from '../common/index.js';
-import type { SagaCalls } from './calls.js';
-import { ifShown } from './display.js';
-import { applicationFailureOf } from './failures.js';
-import { hasHeadStarts } from './flags.js';
-import { messageOf } from './progress.js';
-import type { Progress } from './progress.js';
+} from '../common/index.ts';
+import type { SagaCalls } from './calls.ts';
+import { ifShown } from './display.ts';
+import { applicationFailureOf } from './failures.ts';
+import { hasHeadStarts } from './flags.ts';
+import { messageOf } from './progress.ts';
+import type { Progress } from './progress.ts';
 
 /**
  * Accepts operator signals, and returns the function that makes calls which must not fail: compensations, or the

@@ -1,8 +1,8 @@
 import type { ActivityOptions } from '@temporalio/workflow';
-import { PRIORITIES } from '../common/index.js';
-import type { SagaStart } from '../common/index.js';
-import { usesPriorities } from './flags.js';
-import type { StepCall } from './local-step.js';
+import { PRIORITIES } from '../common/index.ts';
+import type { SagaStart } from '../common/index.ts';
+import { usesPriorities } from './flags.ts';
+import type { StepCall } from './local-step.ts';
 
 type PriorityOption = Pick<ActivityOptions, 'priority'>;
 

@@ -8,8 +8,8 @@ import {
   TimeoutFailure,
   upsertSearchAttributes,
 } from '@temporalio/workflow';
-import { codeSpan } from '../../util/code-span.js';
-import { reasonOf } from '../../util/reason-of.js';
+import { codeSpan } from '../../util/code-span.ts';
+import { reasonOf } from '../../util/reason-of.ts';
 import {
   DEADLINE_ERROR,
   detailsOf,
@@ -20,15 +20,15 @@ import {
   pendingSteps,
   stepOf,
   withoutStaleErrors,
-} from '../common/index.js';
+} from '../common/index.ts';
 import type {
   SagaDefinition,
   SagaProgress,
   SagaStart,
   SagaStatus,
   StepRecord,
-} from '../common/index.js';
-import { ifShown, labelsOf, statusText } from './display.js';
+} from '../common/index.ts';
+import { ifShown, labelsOf, statusText } from './display.ts';
 
 /** What has led to a change. */
 interface Cause {

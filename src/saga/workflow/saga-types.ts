@@ -4,7 +4,7 @@ import type {
   ActivityResult,
   SagaOutcome,
   TypedSteps,
-} from '../common/index.js';
+} from '../common/index.ts';
 
 type StepInput<Activities, Step> = Step extends { readonly each: unknown }
   ? (item: string, index: number) => ActivityInput<ActivityOf<Activities, Step>>

@@ -12,15 +12,15 @@ import {
   partsOf,
   RESOLVED_BY_OPERATOR,
   stepOf,
-} from '../common/index.js';
-import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.js';
-import { sagaCalls } from './calls.js';
-import { misuse } from './misuse.js';
-import type { Phase } from './misuse.js';
-import { openPersistentCalls } from './persistent-calls.js';
-import type { Progress } from './progress.js';
-import { openStepRuns } from './step-runs.js';
-import type { Call, StepFailure } from './step-runs.js';
+} from '../common/index.ts';
+import type { SagaDefinition, SagaOutcome, SagaStart } from '../common/index.ts';
+import { sagaCalls } from './calls.ts';
+import { misuse } from './misuse.ts';
+import type { Phase } from './misuse.ts';
+import { openPersistentCalls } from './persistent-calls.ts';
+import type { Progress } from './progress.ts';
+import { openStepRuns } from './step-runs.ts';
+import type { Call, StepFailure } from './step-runs.ts';
 
 /** The result travels in payloads together with the input, and Temporal allows 2 MB for each. */
 const MAX_RESULT_BYTES = 262_144;

@@ -1,8 +1,8 @@
 /** Schedules a call's activity. */
 import { ApplicationFailure, log, scheduleActivity, TemporalFailure } from '@temporalio/workflow';
-import { SAGA_FAILURES } from '../common/index.js';
-import type { StepContext, StepResult } from '../common/index.js';
-import type { StepCall } from './local-step.js';
+import { SAGA_FAILURES } from '../common/index.ts';
+import type { StepContext, StepResult } from '../common/index.ts';
+import type { StepCall } from './local-step.ts';
 
 /** Returns the call that takes a failed one's place, or throws the error. */
 type Recover = (call: StepCall, error: unknown) => Promise<StepResult>;

@@ -1,12 +1,12 @@
 /** Schedules a forward step, and starts it over if a queue or a limit, and not a fault, has used up its deadline. */
 import { ActivityFailure, sleep, TimeoutFailure } from '@temporalio/workflow';
-import { allowedDelayMs, FIRST_BACKOFF_MS, SAGA_FAILURES } from '../common/index.js';
-import type { Overflow, SagaStart, StepResult } from '../common/index.js';
-import { applicationFailureOf, requestedDelayMs } from './failures.js';
-import { outlastsBacklogs, outlastsRateLimits } from './flags.js';
-import type { StepCall } from './local-step.js';
-import { withBegunPriority } from './priority.js';
-import { afterAttempts, asRepeat, schedule, withContext } from './schedule.js';
+import { allowedDelayMs, FIRST_BACKOFF_MS, SAGA_FAILURES } from '../common/index.ts';
+import type { Overflow, SagaStart, StepResult } from '../common/index.ts';
+import { applicationFailureOf, requestedDelayMs } from './failures.ts';
+import { outlastsBacklogs, outlastsRateLimits } from './flags.ts';
+import type { StepCall } from './local-step.ts';
+import { withBegunPriority } from './priority.ts';
+import { afterAttempts, asRepeat, schedule, withContext } from './schedule.ts';
 
 /**
  * After how many deadlines a step ends if its service returns only 429. The manual promises three deadlines, with the

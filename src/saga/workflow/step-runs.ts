@@ -13,12 +13,12 @@ import {
   SAGA_FAILURES,
   stepOf,
   unavailableReason,
-} from '../common/index.js';
-import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
-import type { SagaCalls } from './calls.js';
-import { applicationFailureOf, rejectionOf } from './failures.js';
-import type { Progress } from './progress.js';
-import { openWaits } from './waits.js';
+} from '../common/index.ts';
+import type { SagaDefinition, SagaStart, StepResult } from '../common/index.ts';
+import type { SagaCalls } from './calls.ts';
+import { applicationFailureOf, rejectionOf } from './failures.ts';
+import type { Progress } from './progress.ts';
+import { openWaits } from './waits.ts';
 
 /** A step's name in the plan, with its activity's input. */
 export interface Call {

@@ -5,7 +5,7 @@ import {
   TemporalFailure,
   workflowInfo,
 } from '@temporalio/workflow';
-import { FIRST_BACKOFF_MS, maxBackoffMs, withLatestActions } from '../common/index.js';
+import { FIRST_BACKOFF_MS, maxBackoffMs, withLatestActions } from '../common/index.ts';
 import type {
   OperatorAction,
   RunContext,
@@ -13,10 +13,10 @@ import type {
   SagaWrite,
   StepRecord,
   StoreActivities,
-} from '../common/index.js';
-import { shorten } from './display.js';
-import { aheadOfNewSagas } from './priority.js';
-import type { Progress } from './progress.js';
+} from '../common/index.ts';
+import { shorten } from './display.ts';
+import { aheadOfNewSagas } from './priority.ts';
+import type { Progress } from './progress.ts';
 
 /** Schedules the library's own activities, which write a run's state to Postgres. */
 export function storeWrites(context: RunContext, start: SagaStart, progress: Progress) {

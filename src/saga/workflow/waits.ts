@@ -17,11 +17,11 @@ import {
   stepOf,
   waitDeadlineMs,
   WAKE_SIGNAL,
-} from '../common/index.js';
-import type { SagaDefinition, SagaStart, StepResult } from '../common/index.js';
-import type { SagaCalls } from './calls.js';
-import { applicationFailureOf } from './failures.js';
-import type { Progress } from './progress.js';
+} from '../common/index.ts';
+import type { SagaDefinition, SagaStart, StepResult } from '../common/index.ts';
+import type { SagaCalls } from './calls.ts';
+import { applicationFailureOf } from './failures.ts';
+import type { Progress } from './progress.ts';
 
 /** Calls a step. @param isRepeat whether the step has been called before in this run. */
 type Call = (isRepeat: boolean) => Promise<StepResult>;

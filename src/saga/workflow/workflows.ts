@@ -1,9 +1,9 @@
 /** The functions from which a user makes a saga's workflows. */
 import { CancelledFailure } from '@temporalio/workflow';
-import type { SagaDefinition, SagaOutcome, SagaStart, TypedSaga } from '../common/index.js';
-import { trackProgress } from './progress.js';
-import type { Saga, SagaSteps } from './saga-types.js';
-import { runSaga } from './saga.js';
+import type { SagaDefinition, SagaOutcome, SagaStart, TypedSaga } from '../common/index.ts';
+import { trackProgress } from './progress.ts';
+import type { Saga, SagaSteps } from './saga-types.ts';
+import { runSaga } from './saga.ts';
 
 /**
  * Makes a saga's workflow. It commits what `body` returns, and compensates if `body` throws a Temporal failure.

@@ -1,13 +1,13 @@
 import { Type } from 'typebox';
-import { ORDER_LIMITS } from '../../domain/limits.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { closed, Key, KeyParams, OrderId, OrderQuery, Sku } from '../schemas.js';
-import { createServiceApp } from '../service-app.js';
-import type { ServiceDeps } from '../service-app.js';
-import { createInventoryLedger } from './ledger.js';
-import { INVENTORY_PROBLEMS } from './problems.js';
-import { returnUnits } from './returns.js';
-import { addStockRoutes, requireDistinctSkus } from './stock-routes.js';
+import { ORDER_LIMITS } from '../../domain/limits.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { closed, Key, KeyParams, OrderId, OrderQuery, Sku } from '../schemas.ts';
+import { createServiceApp } from '../service-app.ts';
+import type { ServiceDeps } from '../service-app.ts';
+import { createInventoryLedger } from './ledger.ts';
+import { INVENTORY_PROBLEMS } from './problems.ts';
+import { returnUnits } from './returns.ts';
+import { addStockRoutes, requireDistinctSkus } from './stock-routes.ts';
 
 const ReservationBody = Type.Object(
   {

@@ -1,12 +1,12 @@
 import type pg from 'pg';
-import { Problem } from '../../platform/http/problem.js';
-import { participant } from '../../saga/participant/index.js';
-import { inTransaction } from '../../saga/postgres/index.js';
-import { compensate, KEY_REUSED } from '../compensate.js';
-import { INVENTORY_PROBLEMS } from './problems.js';
-import { releaseRest } from './returns.js';
-import { takeStock } from './stock.js';
-import type { Item } from './stock.js';
+import { Problem } from '../../platform/http/problem.ts';
+import { participant } from '../../saga/participant/index.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
+import { compensate, KEY_REUSED } from '../compensate.ts';
+import { INVENTORY_PROBLEMS } from './problems.ts';
+import { releaseRest } from './returns.ts';
+import { takeStock } from './stock.ts';
+import type { Item } from './stock.ts';
 
 /** This many entries take about 20 MB. No test run leaves more, so a test can add them all up. */
 const MAX_ENTRIES = 100_000;

@@ -1,4 +1,4 @@
-import { problemTypes } from '../../platform/http/protocol-problems.js';
+import { problemTypes } from '../../platform/http/protocol-problems.ts';
 
 export const INVENTORY_PROBLEMS = problemTypes({
   'out-of-stock': {

@@ -1,14 +1,14 @@
 /** Returns and the release share a reservation's units, so that together they never give back more than it took. */
 import type pg from 'pg';
-import { withoutUnits } from '../../domain/items.js';
-import { Problem } from '../../platform/http/problem.js';
-import { prepared } from '../../saga/internal/index.js';
-import { inTransaction } from '../../saga/postgres/index.js';
-import { takeKey } from '../compensate.js';
-import { SERVICE_PROBLEMS } from '../problems.js';
-import { INVENTORY_PROBLEMS } from './problems.js';
-import { returnStock } from './stock.js';
-import type { Item } from './stock.js';
+import { withoutUnits } from '../../domain/items.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { prepared } from '../../saga/internal/index.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
+import { takeKey } from '../compensate.ts';
+import { SERVICE_PROBLEMS } from '../problems.ts';
+import { INVENTORY_PROBLEMS } from './problems.ts';
+import { returnStock } from './stock.ts';
+import type { Item } from './stock.ts';
 
 export interface ReturnRequest {
   readonly orderId: string;

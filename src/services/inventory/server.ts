@@ -1,8 +1,8 @@
 /** Process: the inventory service. */
-import { required } from '../../platform/config.js';
-import { isLoopback } from '../../platform/http/local-host.js';
-import { runService } from '../run-service.js';
-import { buildInventoryApp } from './app.js';
+import { required } from '../../platform/config.ts';
+import { isLoopback } from '../../platform/http/local-host.ts';
+import { runService } from '../run-service.ts';
+import { buildInventoryApp } from './app.ts';
 
 await runService('inventory', buildInventoryApp, (config) => ({
   databaseUrl: required('INVENTORY_DATABASE_URL', config.inventoryDatabaseUrl),

@@ -1,6 +1,6 @@
 import type pg from 'pg';
-import { STOCK_LIMITS } from '../../domain/limits.js';
-import { inTransaction } from '../../saga/postgres/index.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
 
 /** How many units of a SKU can be sold. */
 export interface Count {

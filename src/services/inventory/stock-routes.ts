@@ -1,12 +1,12 @@
 import type pg from 'pg';
 import { Type } from 'typebox';
-import { STOCK_LIMITS } from '../../domain/limits.js';
-import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import { closed, Sku } from '../schemas.js';
-import { importStock } from './stock-import.js';
-import { listStock, readStock, setStock } from './stock.js';
+import { STOCK_LIMITS } from '../../domain/limits.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import { closed, Sku } from '../schemas.ts';
+import { importStock } from './stock-import.ts';
+import { listStock, readStock, setStock } from './stock.ts';
 
 const Units = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.units });
 const StockParams = Type.Object({ sku: Sku }, closed);

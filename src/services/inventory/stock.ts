@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { prepared } from '../../saga/internal/index.js';
+import { prepared } from '../../saga/internal/index.ts';
 
 export interface Item {
   readonly sku: string;

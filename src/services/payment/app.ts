@@ -1,9 +1,9 @@
-import type { HttpApp } from '../../platform/http/app.js';
-import type { ServiceDeps } from '../service-app.js';
-import { addApprovalRoutes, APPROVAL_ROUTE } from './demo/approval.js';
-import { createDemoLedger } from './demo/ledger.js';
-import { addSimulationRoutes } from './demo/simulations.js';
-import { createPaymentApp } from './routes.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import type { ServiceDeps } from '../service-app.ts';
+import { addApprovalRoutes, APPROVAL_ROUTE } from './demo/approval.ts';
+import { createDemoLedger } from './demo/ledger.ts';
+import { addSimulationRoutes } from './demo/simulations.ts';
+import { createPaymentApp } from './routes.ts';
 
 /** The demo payment service. The caller starts listening. */
 export function buildPaymentApp(deps: ServiceDeps): HttpApp {

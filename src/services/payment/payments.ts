@@ -1,7 +1,7 @@
 /** What the payment service's routes need. The demo ledger and the provider adapter each implement it. */
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.js';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
 import type {
   ChangesSchema,
   Derived,
@@ -10,10 +10,10 @@ import type {
   RefundSchema,
   TotalsPageSchema,
   TotalsSchema,
-} from '../../domain/payment-contract.js';
-import type { NextAction } from '../../domain/payment.js';
-import type { Period } from '../../util/moment.js';
-import { closed, OrderId } from '../schemas.js';
+} from '../../domain/payment-contract.ts';
+import type { NextAction } from '../../domain/payment.ts';
+import type { Period } from '../../util/moment.ts';
+import { closed, OrderId } from '../schemas.ts';
 
 /** Minor units by ISO 4217. */
 export const Amount = Type.Integer({ minimum: 1, maximum: LARGEST_AMOUNT });

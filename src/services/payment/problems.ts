@@ -1,7 +1,7 @@
-import { RETRY_AFTER_SECONDS } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import type { ProblemOptions } from '../../platform/http/problem.js';
-import { problemTypes } from '../../platform/http/protocol-problems.js';
+import { RETRY_AFTER_SECONDS } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import type { ProblemOptions } from '../../platform/http/problem.ts';
+import { problemTypes } from '../../platform/http/protocol-problems.ts';
 
 export const PAYMENT_PROBLEMS = problemTypes({
   'payment-declined': {

@@ -1,15 +1,15 @@
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
-import type { HttpApp } from '../../platform/http/app.js';
-import { Problem } from '../../platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.js';
-import type { HandleKeyedCall } from '../keyed-call.js';
-import { closed, Key, KeyParams, OrderId, OrderQuery } from '../schemas.js';
-import { createServiceApp } from '../service-app.js';
-import type { ServiceDeps, ServiceTraits } from '../service-app.js';
-import { Amount, ChargeRequest } from './payments.js';
-import type { ChargeDetails, Payments } from './payments.js';
-import { PAYMENT_PROBLEMS } from './problems.js';
+import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
+import type { HandleKeyedCall } from '../keyed-call.ts';
+import { closed, Key, KeyParams, OrderId, OrderQuery } from '../schemas.ts';
+import { createServiceApp } from '../service-app.ts';
+import type { ServiceDeps, ServiceTraits } from '../service-app.ts';
+import { Amount, ChargeRequest } from './payments.ts';
+import type { ChargeDetails, Payments } from './payments.ts';
+import { PAYMENT_PROBLEMS } from './problems.ts';
 
 const CaptureBody = Type.Object({ orderId: OrderId }, closed);
 const CompensationBody = Type.Object({ orderId: OrderId, chargeKey: Key }, closed);

@@ -1,5 +1,5 @@
-import { prepared } from '../../saga/internal/index.js';
-import type { Queryable } from '../../util/queryable.js';
+import { prepared } from '../../saga/internal/index.ts';
+import type { Queryable } from '../../util/queryable.ts';
 
 export const CLOCK_MICROSECONDS = '(extract(epoch from clock_timestamp()) * 1e6)::bigint';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { rowOf } from '../../../src/cli/audit/csv.js';
-import { dayOrTime, periodInWords, periodOf } from '../../../src/cli/audit/period.js';
+import { rowOf } from '../../../src/cli/audit/csv.ts';
+import { dayOrTime, periodInWords, periodOf } from '../../../src/cli/audit/period.ts';
 
 describe('the audit’s CSV', () => {
   for (const [cell, written] of [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
-import { createRetryingReader } from '../../../src/cli/audit/retrying-reader.js';
-import { startServer } from '../../support/local-server.js';
+import { createRetryingReader } from '../../../src/cli/audit/retrying-reader.ts';
+import { startServer } from '../../support/local-server.ts';
 
 describe('the reader of audit', () => {
   const { setTimeout } = timers;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { command } from '../command.js';
-import { parse } from '../program.js';
+import { command } from '../command.ts';
+import { parse } from '../program.ts';
 
 const run = (line: string) => command({}, ['clients', ...line.split(' ').filter(Boolean)]);
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClientStore } from '../../../src/platform/client-store.js';
-import type { ClientStore } from '../../../src/platform/client-store.js';
-import { digestOfToken } from '../../../src/platform/tokens.js';
-import { createDatabase, lockWaiters } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
-import { command } from '../command.js';
+import { createClientStore } from '../../../src/platform/client-store.ts';
+import type { ClientStore } from '../../../src/platform/client-store.ts';
+import { digestOfToken } from '../../../src/platform/tokens.ts';
+import { createDatabase, lockWaiters } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
+import { command } from '../command.ts';
 
 describe('order-saga clients', () => {
   let database: TestDatabase;

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { parseConfig } from '../../../src/platform/config.js';
-import { PAYMENT_CAPABILITIES } from '../../../src/platform/payment-config.js';
-import { createDemoLedger } from '../../../src/services/payment/demo/ledger.js';
-import type { ChargeDetails, Payments } from '../../../src/services/payment/payments.js';
-import { createPaymentApp } from '../../../src/services/payment/routes.js';
-import { capabilityChecksOf } from '../../../src/cli/conformance/capability-checks.js';
-import { capabilitiesToCheck, serviceToCheck } from '../../../src/cli/conformance/request.js';
-import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
-import { runChecks } from '../../../src/cli/conformance/run-checks.js';
-import { createCaller } from '../../../src/cli/conformance/service.js';
-import { startService } from '../../services/service-harness.js';
-import type { ServiceUnderTest } from '../../services/service-harness.js';
-import { parseConformance } from '../program.js';
+import { parseConfig } from '../../../src/platform/config.ts';
+import { PAYMENT_CAPABILITIES } from '../../../src/platform/payment-config.ts';
+import { createDemoLedger } from '../../../src/services/payment/demo/ledger.ts';
+import type { ChargeDetails, Payments } from '../../../src/services/payment/payments.ts';
+import { createPaymentApp } from '../../../src/services/payment/routes.ts';
+import { capabilityChecksOf } from '../../../src/cli/conformance/capability-checks.ts';
+import { capabilitiesToCheck, serviceToCheck } from '../../../src/cli/conformance/request.ts';
+import { CONTRACTS } from '../../../src/cli/conformance/contract.ts';
+import { runChecks } from '../../../src/cli/conformance/run-checks.ts';
+import { createCaller } from '../../../src/cli/conformance/service.ts';
+import { startService } from '../../services/service-harness.ts';
+import type { ServiceUnderTest } from '../../services/service-harness.ts';
+import { parseConformance } from '../program.ts';
 
 type Flaw = (good: Payments) => Partial<Payments>;
 

@@ -4,20 +4,20 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import type { FastifyRequest } from 'fastify';
-import type { HttpApp } from '../../../src/platform/http/app.js';
-import { Problem } from '../../../src/platform/http/problem.js';
-import { PROTOCOL_PROBLEMS } from '../../../src/platform/http/protocol-problems.js';
-import { buildInventoryApp } from '../../../src/services/inventory/app.js';
-import { buildPaymentApp } from '../../../src/services/payment/app.js';
-import { checksOf } from '../../../src/cli/conformance/checks.js';
-import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
-import type { Contract } from '../../../src/cli/conformance/contract.js';
-import { runChecks } from '../../../src/cli/conformance/run-checks.js';
-import type { Finding } from '../../../src/cli/conformance/run-checks.js';
-import { createCaller } from '../../../src/cli/conformance/service.js';
-import { startService } from '../../services/service-harness.js';
-import { command } from '../command.js';
-import { parseConformance } from '../program.js';
+import type { HttpApp } from '../../../src/platform/http/app.ts';
+import { Problem } from '../../../src/platform/http/problem.ts';
+import { PROTOCOL_PROBLEMS } from '../../../src/platform/http/protocol-problems.ts';
+import { buildInventoryApp } from '../../../src/services/inventory/app.ts';
+import { buildPaymentApp } from '../../../src/services/payment/app.ts';
+import { checksOf } from '../../../src/cli/conformance/checks.ts';
+import { CONTRACTS } from '../../../src/cli/conformance/contract.ts';
+import type { Contract } from '../../../src/cli/conformance/contract.ts';
+import { runChecks } from '../../../src/cli/conformance/run-checks.ts';
+import type { Finding } from '../../../src/cli/conformance/run-checks.ts';
+import { createCaller } from '../../../src/cli/conformance/service.ts';
+import { startService } from '../../services/service-harness.ts';
+import { command } from '../command.ts';
+import { parseConformance } from '../program.ts';
 
 /** The flaws that a test can give an otherwise correct service. */
 type Flaw =

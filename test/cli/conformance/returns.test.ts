@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { json } from 'node:stream/consumers';
-import { CONTRACTS } from '../../../src/cli/conformance/contract.js';
-import { returnChecks } from '../../../src/cli/conformance/return-checks.js';
-import { runChecks } from '../../../src/cli/conformance/run-checks.js';
-import { createCaller } from '../../../src/cli/conformance/service.js';
-import type { OrderItem } from '../../../src/domain/order.js';
-import { buildInventoryApp } from '../../../src/services/inventory/app.js';
-import { seedStock } from '../../../src/services/inventory/stock.js';
-import { startService } from '../../services/service-harness.js';
-import { startServer } from '../../support/local-server.js';
-import { until } from '../../support/until.js';
+import { CONTRACTS } from '../../../src/cli/conformance/contract.ts';
+import { returnChecks } from '../../../src/cli/conformance/return-checks.ts';
+import { runChecks } from '../../../src/cli/conformance/run-checks.ts';
+import { createCaller } from '../../../src/cli/conformance/service.ts';
+import type { OrderItem } from '../../../src/domain/order.ts';
+import { buildInventoryApp } from '../../../src/services/inventory/app.ts';
+import { seedStock } from '../../../src/services/inventory/stock.ts';
+import { startService } from '../../services/service-harness.ts';
+import { startServer } from '../../support/local-server.ts';
+import { until } from '../../support/until.ts';
 
 const FLAWS = {
   'forgets its keys': 'return',

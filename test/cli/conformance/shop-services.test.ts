@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { json } from 'node:stream/consumers';
-import type { Finding } from '../../../src/cli/conformance/run-checks.js';
-import type { Body } from '../../../src/platform/downstream/response.js';
-import { startServer } from '../../support/local-server.js';
-import { command } from '../command.js';
-import { parseConformance } from '../program.js';
+import type { Finding } from '../../../src/cli/conformance/run-checks.ts';
+import type { Body } from '../../../src/platform/downstream/response.ts';
+import { startServer } from '../../support/local-server.ts';
+import { command } from '../command.ts';
+import { parseConformance } from '../program.ts';
 
 type Trait =
   | 'is correct'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import { built } from '../../support/build.js';
-import { execute } from '../../support/process.js';
-import { temporalCli } from '../../support/temporal-cli.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import { built } from '../../support/build.ts';
+import { execute } from '../../support/process.ts';
+import { temporalCli } from '../../support/temporal-cli.ts';
 
 describe('npm run demo', function () {
   this.timeout(180_000); // builds, and starts a whole stack on a busy machine

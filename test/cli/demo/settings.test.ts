@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { demoSettings } from '../../../src/cli/demo/settings.js';
-import { stackSettings } from '../../../src/launcher/environment.js';
+import { demoSettings } from '../../../src/cli/demo/settings.ts';
+import { stackSettings } from '../../../src/launcher/environment.ts';
 
 const SHOP = {
   DATA_DIR: '/shop',

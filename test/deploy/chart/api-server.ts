@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { startProcess } from '../../support/process.js';
-import type { TestProcess } from '../../support/process.js';
-import type { KubeObject } from './objects.js';
-import { requireProgram } from './programs.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { startProcess } from '../../support/process.ts';
+import type { TestProcess } from '../../support/process.ts';
+import type { KubeObject } from './objects.ts';
+import { requireProgram } from './programs.ts';
 
 export interface Reply {
   readonly status: number;

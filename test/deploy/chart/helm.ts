@@ -1,11 +1,11 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { ROOT } from '../../support/build.js';
-import { execute } from '../../support/process.js';
-import type { KubeObject } from './objects.js';
-import { requireProgram } from './programs.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { ROOT } from '../../support/build.ts';
+import { execute } from '../../support/process.ts';
+import type { KubeObject } from './objects.ts';
+import { requireProgram } from './programs.ts';
 
 export const CHART = join(ROOT, 'deploy/helm/order-saga');
 

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { ROOT } from '../../support/build.js';
-import { startProcess } from '../../support/process.js';
-import type { TestProcess } from '../../support/process.js';
-import { containerOf, envOf, ofKind, podOf, podsOf, secretFilesOf, selects } from './objects.js';
-import type { KubeObject, PodTemplate, ServiceSpec } from './objects.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { ROOT } from '../../support/build.ts';
+import { startProcess } from '../../support/process.ts';
+import type { TestProcess } from '../../support/process.ts';
+import { containerOf, envOf, ofKind, podOf, podsOf, secretFilesOf, selects } from './objects.ts';
+import type { KubeObject, PodTemplate, ServiceSpec } from './objects.ts';
 
 /** The contents of Secrets, by name and key. */
 export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;

@@ -1,4 +1,4 @@
-import { runProcess } from '../../support/process.js';
+import { runProcess } from '../../support/process.ts';
 
 /** @throws Error that names the program and its package, if it is not on PATH. */
 export async function requireProgram(name: string, condaPackage: string): Promise<void> {

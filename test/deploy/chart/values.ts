@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { CHART } from './helm.js';
+import { CHART } from './helm.ts';
 
 export const EXAMPLE = readFileSync(join(CHART, '../example-values.yaml'), 'utf8');
 

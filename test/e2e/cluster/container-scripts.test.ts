@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { createClock } from '../../faults/faketime.js';
-import { stackOf } from '../../support/launched-stack.js';
-import { sharedStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { runStep } from './deploy-step.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { createClock } from '../../faults/faketime.ts';
+import { stackOf } from '../../support/launched-stack.ts';
+import { sharedStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { runStep } from './deploy-step.ts';
 
 describe('the containers’ helper scripts', () => {
   let stack: RunningStack;

@@ -1,5 +1,5 @@
-import { ROOT } from '../../support/build.js';
-import { execute } from '../../support/process.js';
+import { ROOT } from '../../support/build.ts';
+import { execute } from '../../support/process.ts';
 
 export interface StepOptions {
   readonly args?: readonly string[];

@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { exists } from '../../../src/launcher/exists.js';
-import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
-import { execute } from '../../support/process.js';
+import { exists } from '../../../src/launcher/exists.ts';
+import { cacheFolder } from '../../../src/launcher/temporal/cli.ts';
+import { execute } from '../../support/process.ts';
 
 /** A program that is built from a Go module, pinned to one version of it. */
 export interface GoProgram {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { dirname, delimiter } from 'node:path';
-import { temporalCli } from '../../support/temporal-cli.js';
-import { runStep } from './deploy-step.js';
+import { temporalCli } from '../../support/temporal-cli.ts';
+import { runStep } from './deploy-step.ts';
 
 /** The value in docker-compose.yml: three days, while a stored response lasts one. */
 const RETENTION = '72h';

@@ -5,12 +5,12 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cleanUpAtExit } from '../../support/cleanup.js';
-import { MOCHA } from '../../support/build.js';
-import { runStep } from './deploy-step.js';
-import { createNamespace } from './namespace.js';
-import { startServers } from './servers.js';
-import type { Servers } from './servers.js';
+import { cleanUpAtExit } from '../../support/cleanup.ts';
+import { MOCHA } from '../../support/build.ts';
+import { runStep } from './deploy-step.ts';
+import { createNamespace } from './namespace.ts';
+import { startServers } from './servers.ts';
+import type { Servers } from './servers.ts';
 
 /** Every guarantee that holds on the dev server must also hold on a cluster. */
 const TESTS = ['test/e2e/{.,cluster,interrupted}/*.test.ts'];

@@ -3,14 +3,14 @@ import { chmod, readFile, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseEnv } from 'node:util';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { acceptsConnections } from '../../../src/launcher/ports.js';
-import { startPostgres } from '../../../src/launcher/postgres/server.js';
-import { startChild } from '../../../src/launcher/process/child.js';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { ROOT } from '../../support/build.js';
-import { runStep } from './deploy-step.js';
-import { goProgram } from './go-program.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { acceptsConnections } from '../../../src/launcher/ports.ts';
+import { startPostgres } from '../../../src/launcher/postgres/server.ts';
+import { startChild } from '../../../src/launcher/process/child.ts';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { ROOT } from '../../support/build.ts';
+import { runStep } from './deploy-step.ts';
+import { goProgram } from './go-program.ts';
 
 /** That of docker-compose.yml, so that an update of its image is tested. */
 export const SERVER_VERSION = /temporalio\/server:(\S+)/.exec(

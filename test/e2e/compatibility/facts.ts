@@ -5,17 +5,17 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Argument, Command, Option } from 'commander';
-import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
+import { ENTRY_POINTS } from '../../../scripts/entry-points.ts';
 import packageJson from '../../../package.json' with { type: 'json' };
-import { EXIT } from '../../../src/cli/exit-codes.js';
-import { parseConfig } from '../../../src/platform/config.js';
-import type { Environment } from '../../../src/platform/config.js';
-import { inertProgram } from '../../cli/program.js';
-import { SOLD_OUT } from '../../faults/orders.js';
-import { ROOT } from '../../support/build.js';
-import { seriesOf } from '../../support/promql.js';
-import type { RunningStack } from '../../support/stack.js';
-import { metricsAt } from '../../support/wire.js';
+import { EXIT } from '../../../src/cli/exit-codes.ts';
+import { parseConfig } from '../../../src/platform/config.ts';
+import type { Environment } from '../../../src/platform/config.ts';
+import { inertProgram } from '../../cli/program.ts';
+import { SOLD_OUT } from '../../faults/orders.ts';
+import { ROOT } from '../../support/build.ts';
+import { seriesOf } from '../../support/promql.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { metricsAt } from '../../support/wire.ts';
 
 export const KINDS = ['cli', 'variables', 'metrics', 'entryPoints'] as const;
 export type Facts = Readonly<Record<(typeof KINDS)[number], readonly string[]>>;

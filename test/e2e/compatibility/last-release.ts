@@ -1,8 +1,8 @@
 /** The recording of the last release, and the verdict on what this build breaks of it. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { LAST_RELEASE } from '../upgrade/released-build.js';
-import type { Facts } from './facts.js';
+import { LAST_RELEASE } from '../upgrade/released-build.ts';
+import type { Facts } from './facts.ts';
 import INTENDED from './intended-breaks.json' with { type: 'json' };
 
 export type RecordedFacts = Facts & { readonly exports: readonly string[] };

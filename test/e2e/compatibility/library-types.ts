@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import ts from 'typescript';
-import { ROOT } from '../../support/build.js';
-import { addPackage, libraryProject } from '../upgrade/library-project.js';
-import type { LibraryProject } from '../upgrade/library-project.js';
-import { exportsOf } from './exports.js';
-import type { Export } from './exports.js';
+import { ROOT } from '../../support/build.ts';
+import { addPackage, libraryProject } from '../upgrade/library-project.ts';
+import type { LibraryProject } from '../upgrade/library-project.ts';
+import { exportsOf } from './exports.ts';
+import type { Export } from './exports.ts';
 
 const PACKAGES = ['@order-saga/core', '@order-saga/client', 'order-saga'];
 

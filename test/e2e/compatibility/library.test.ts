@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import ENTRY_POINTS from '../../../src/saga/entry-points.json' with { type: 'json' };
-import { built, ROOT } from '../../support/build.js';
-import { runIn } from '../../support/packages.js';
-import type { LibraryProject } from '../upgrade/library-project.js';
-import { LAST_RELEASE } from '../upgrade/released-build.js';
-import { documentedValues } from './documented-values.js';
-import { lostFacts } from './facts.js';
-import { assertOnlyIntended, releasedFacts } from './last-release.js';
-import { libraryTypes, projectWithPackages } from './library-types.js';
-import type { LibraryTypes } from './library-types.js';
+import { built, ROOT } from '../../support/build.ts';
+import { runIn } from '../../support/packages.ts';
+import type { LibraryProject } from '../upgrade/library-project.ts';
+import { LAST_RELEASE } from '../upgrade/released-build.ts';
+import { documentedValues } from './documented-values.ts';
+import { lostFacts } from './facts.ts';
+import { assertOnlyIntended, releasedFacts } from './last-release.ts';
+import { libraryTypes, projectWithPackages } from './library-types.ts';
+import type { LibraryTypes } from './library-types.ts';
 
 /** The programs that the manual shows. */
 const EXAMPLES = ['examples/subscription', 'examples/payment-adapter', 'examples/trip'];

@@ -1,6 +1,6 @@
 import { Validator } from '@seriousme/openapi-schema-validator';
-import { presenceBreaks, schemaBreaks } from './schema-breaks.js';
-import type { Direction, Schema } from './schema-breaks.js';
+import { presenceBreaks, schemaBreaks } from './schema-breaks.ts';
+import type { Direction, Schema } from './schema-breaks.ts';
 
 type Named<T> = Readonly<Record<string, T>>;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { sharedStack } from '../../support/stack.js';
-import { currentFacts, KINDS, lostFacts } from './facts.js';
-import type { Facts } from './facts.js';
-import { assertOnlyIntended, releasedFacts, releasedOpenApi } from './last-release.js';
-import { openApiBreaks } from './openapi-breaks.js';
+import { sharedStack } from '../../support/stack.ts';
+import { currentFacts, KINDS, lostFacts } from './facts.ts';
+import type { Facts } from './facts.ts';
+import { assertOnlyIntended, releasedFacts, releasedOpenApi } from './last-release.ts';
+import { openApiBreaks } from './openapi-breaks.ts';
 
 describe('apart from the intended breaks, this build keeps the last release’s', () => {
   let openApi: object;

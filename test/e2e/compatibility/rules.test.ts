@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { Command, Option } from 'commander';
-import type { Environment } from '../../../src/platform/config.js';
-import { commandFacts, lostFacts, variableFacts } from './facts.js';
-import { compareBreaks, releasedOpenApi } from './last-release.js';
-import { openApiBreaks } from './openapi-breaks.js';
+import type { Environment } from '../../../src/platform/config.ts';
+import { commandFacts, lostFacts, variableFacts } from './facts.ts';
+import { compareBreaks, releasedOpenApi } from './last-release.ts';
+import { openApiBreaks } from './openapi-breaks.ts';
 
 type Json = Record<string, unknown>;
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { command } from '../../cli/command.js';
-import { ROOT } from '../../support/build.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { startExample } from './example-service.js';
-import type { ExampleService } from './example-service.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { command } from '../../cli/command.ts';
+import { ROOT } from '../../support/build.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { startExample } from './example-service.ts';
+import type { ExampleService } from './example-service.ts';
 
 const conformance = (kind: string, url: string, ...options: string[]) =>
   command({}, ['conformance', kind, '--url', url, ...options]);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { clearFaults } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import { clearFaults } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 

@@ -1,15 +1,15 @@
 /** Brings an order into each state that needs an operator, and runs the commands that the CLI prints for it. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { PaymentView } from '../../../src/domain/payment-contract.js';
-import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.js';
-import { isFinal } from '../../../src/saga/model/index.js';
-import { command } from '../../cli/command.js';
-import { clearFaults } from '../../support/heal.js';
-import { place } from '../../support/placed.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import type { PaymentView } from '../../../src/domain/payment-contract.ts';
+import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.ts';
+import { isFinal } from '../../../src/saga/model/index.ts';
+import { command } from '../../cli/command.ts';
+import { clearFaults } from '../../support/heal.ts';
+import { place } from '../../support/placed.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const SLOW_REFUNDS = { paymentMethod: 'pm_refund_pending' };

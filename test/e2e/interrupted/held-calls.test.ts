@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { ended } from '../../support/money.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { IS_DOWN, placeWithFault, REJECTS, SOLD_OUT } from '../../support/stuck-money.js';
-import type { StuckOrder } from '../../support/stuck-money.js';
-import { until } from '../../support/until.js';
-import { apiClient } from '../../support/wire.js';
-import { startReceiver } from '../../webhooks/support.js';
-import type { Event, Receiver } from '../../webhooks/support.js';
+import { ended } from '../../support/money.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { IS_DOWN, placeWithFault, REJECTS, SOLD_OUT } from '../../support/stuck-money.ts';
+import type { StuckOrder } from '../../support/stuck-money.ts';
+import { until } from '../../support/until.ts';
+import { apiClient } from '../../support/wire.ts';
+import { startReceiver } from '../../webhooks/support.ts';
+import type { Event, Receiver } from '../../webhooks/support.ts';
 
 const OUTSIDE = { paidOutside: true };
 

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import { deleteWorkflow } from '../../support/delete-workflow.js';
-import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.js';
-import { loseWorkflow } from '../../support/background.js';
-import { heal } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { resend, place } from '../../support/placed.js';
-import { resetToStart } from '../../support/reset.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
+import { deleteWorkflow } from '../../support/delete-workflow.ts';
+import { NOTHING, ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import { loseWorkflow } from '../../support/background.ts';
+import { heal } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { resend, place } from '../../support/placed.ts';
+import { resetToStart } from '../../support/reset.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
 
 const INTERRUPTIONS: Record<string, (client: Client, workflowId: string) => Promise<unknown>> = {
   terminated: (client, workflowId) => client.workflow.getHandle(workflowId).terminate(),

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { clearFaults } from '../../support/heal.js';
-import { ended } from '../../support/money.js';
-import { shortTimeoutStack, startStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { retried } from '../../support/wire.js';
-import type { SeenCall } from '../../support/wire.js';
+import { clearFaults } from '../../support/heal.ts';
+import { ended } from '../../support/money.ts';
+import { shortTimeoutStack, startStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { retried } from '../../support/wire.ts';
+import type { SeenCall } from '../../support/wire.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAIT = { prefer: 'wait=60' };

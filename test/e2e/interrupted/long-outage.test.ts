@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { heal, clearFaults } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { resend, place } from '../../support/placed.js';
-import type { Placed } from '../../support/placed.js';
-import { shortDeadlineClient, shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import { heal, clearFaults } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { resend, place } from '../../support/placed.ts';
+import type { Placed } from '../../support/placed.ts';
+import { shortDeadlineClient, shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { clearFaults } from '../../support/heal.js';
-import { shortDeadlineClient, shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack, ServiceProbe } from '../../support/stack.js';
+import { clearFaults } from '../../support/heal.ts';
+import { shortDeadlineClient, shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack, ServiceProbe } from '../../support/stack.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

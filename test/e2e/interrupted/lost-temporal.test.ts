@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { heal } from '../../support/heal.js';
-import { held } from '../../support/money.js';
-import { resend, place } from '../../support/placed.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
+import { heal } from '../../support/heal.ts';
+import { held } from '../../support/money.ts';
+import { resend, place } from '../../support/placed.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const SOLD_OUT = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { OrderDocument } from '../../../src/orders/documents.js';
-import { command } from '../../cli/command.js';
-import { settlePayment } from '../../support/approval.js';
-import { ended, held } from '../../support/money.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import type { OrderDocument } from '../../../src/orders/documents.ts';
+import { command } from '../../cli/command.ts';
+import { settlePayment } from '../../support/approval.ts';
+import { ended, held } from '../../support/money.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 const LIMITS = { STEP_DEADLINE_MS: '5000', PAYMENT_ACTION_TIMEOUT_SECONDS: '10' };
 

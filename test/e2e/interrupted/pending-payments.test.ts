@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import proto from '@temporalio/proto';
-import type { OrderDocument } from '../../../src/orders/documents.js';
-import { settlePayment } from '../../support/approval.js';
-import { heal } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { eventsOf } from '../../support/order-runs.js';
-import { replay } from '../../support/replay.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import type { OrderDocument } from '../../../src/orders/documents.ts';
+import { settlePayment } from '../../support/approval.ts';
+import { heal } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { eventsOf } from '../../support/order-runs.ts';
+import { replay } from '../../support/replay.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000, paymentMethod: 'pm_requires_action' };
 const NOTHING = { money: 0, reservations: 0 };

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { untilScheduled } from '../../support/background.js';
-import { heal } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { expireRecord } from '../../support/records.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
+import { untilScheduled } from '../../support/background.ts';
+import { heal } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { expireRecord } from '../../support/records.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const OTHER_BODY = { ...ORDER, amount: 2_000 };

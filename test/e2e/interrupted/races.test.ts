@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { ORDER, WAIT } from '../../faults/orders.js';
-import { clearFaults } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { shortDeadlineClient, shortTimeoutStack, startStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { retried } from '../../support/wire.js';
+import { ORDER, WAIT } from '../../faults/orders.ts';
+import { clearFaults } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { shortDeadlineClient, shortTimeoutStack, startStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { retried } from '../../support/wire.ts';
 
 /** Enough orders that their cancels, 60 ms apart, outlast the slowest order. */
 const ORDERS = 40;

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { RefundDocument } from '../../../src/orders/documents.js';
-import { loseWorkflow } from '../../support/background.js';
-import { heal } from '../../support/heal.js';
-import { held } from '../../support/money.js';
-import { lockWaiters } from '../../support/postgres.js';
-import { loseRows } from '../../support/records.js';
-import { resetToStart } from '../../support/reset.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
+import type { RefundDocument } from '../../../src/orders/documents.ts';
+import { loseWorkflow } from '../../support/background.ts';
+import { heal } from '../../support/heal.ts';
+import { held } from '../../support/money.ts';
+import { lockWaiters } from '../../support/postgres.ts';
+import { loseRows } from '../../support/records.ts';
+import { resetToStart } from '../../support/reset.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const WAIT = { prefer: 'wait=60' };

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { builtInSteps } from '../../support/added-steps.js';
-import { loseWorkflow } from '../../support/background.js';
-import { heal } from '../../support/heal.js';
-import { ended, held } from '../../support/money.js';
-import { loseRows } from '../../support/records.js';
-import { resetTo, resetToStart } from '../../support/reset.js';
-import { whileRowIsLocked } from '../../support/row-lock.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import { builtInSteps } from '../../support/added-steps.ts';
+import { loseWorkflow } from '../../support/background.ts';
+import { heal } from '../../support/heal.ts';
+import { ended, held } from '../../support/money.ts';
+import { loseRows } from '../../support/records.ts';
+import { resetTo, resetToStart } from '../../support/reset.ts';
+import { whileRowIsLocked } from '../../support/row-lock.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 const ORDER = { userId: 'u1', amount: 1_000 };
 const ASYNC = { prefer: 'respond-async' };

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { EXIT } from '../../../src/cli/exit-codes.js';
-import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.js';
-import { command, jsonOf } from '../../cli/command.js';
-import { ended } from '../../support/money.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { REJECTS, SOLD_OUT } from '../../support/stuck-money.js';
-import { until } from '../../support/until.js';
-import { apiClient } from '../../support/wire.js';
+import { EXIT } from '../../../src/cli/exit-codes.ts';
+import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.ts';
+import { command, jsonOf } from '../../cli/command.ts';
+import { ended } from '../../support/money.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { REJECTS, SOLD_OUT } from '../../support/stuck-money.ts';
+import { until } from '../../support/until.ts';
+import { apiClient } from '../../support/wire.ts';
 
 const SLOW = { paymentMethod: 'pm_refund_pending' };
 const OUTSIDE = { paidOutside: true };

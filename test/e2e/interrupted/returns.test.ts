@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { RefundDocument } from '../../../src/orders/documents.js';
-import { heal } from '../../support/heal.js';
-import { held } from '../../support/money.js';
-import { resetToStart } from '../../support/reset.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
+import type { RefundDocument } from '../../../src/orders/documents.ts';
+import { heal } from '../../support/heal.ts';
+import { held } from '../../support/money.ts';
+import { resetToStart } from '../../support/reset.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
 
 const units = (quantity: number) => [{ sku: 'DEFAULT', quantity }];
 

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { createRandom } from '../../support/random.js';
-import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.js';
-import { runRandomTrial } from '../model/random-sequence.js';
-import { controlServices } from '../model/services.js';
-import { hasEnded, runTrial, stuckSteps } from '../model/trial.js';
-import type { Setting, Trial } from '../model/trial.js';
-import { SEED } from '../../support/seed.js';
-import { startStack, stopStack } from '../../support/stack.js';
-import { controlWorkers } from '../model/workers.js';
+import { createRandom } from '../../support/random.ts';
+import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.ts';
+import { runRandomTrial } from '../model/random-sequence.ts';
+import { controlServices } from '../model/services.ts';
+import { hasEnded, runTrial, stuckSteps } from '../model/trial.ts';
+import type { Setting, Trial } from '../model/trial.ts';
+import { SEED } from '../../support/seed.ts';
+import { startStack, stopStack } from '../../support/stack.ts';
+import { controlWorkers } from '../model/workers.ts';
 
 const SAGAS = Number(process.env['MODEL_SAGAS'] ?? 40);
 const AT_ONCE = 20;

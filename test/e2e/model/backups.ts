@@ -1,6 +1,6 @@
 import pg from 'pg';
-import { until } from '../../support/until.js';
-import type { Subject } from './subject.js';
+import { until } from '../../support/until.ts';
+import type { Subject } from './subject.ts';
 
 /** Each table with rows of a saga, and the column that has the saga's ID. */
 const TABLES = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.js';
-import { until } from '../../support/until.js';
-import type { Debt, Start, StepView, Subject, View } from './subject.js';
+import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.ts';
+import { until } from '../../support/until.ts';
+import type { Debt, Start, StepView, Subject, View } from './subject.ts';
 
 export type Action = 'retry' | 'resolve';
 

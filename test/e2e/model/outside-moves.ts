@@ -1,6 +1,6 @@
 /** What happens to a saga's money and workers without the saga. Each move returns false if it cannot happen now. */
-import { until } from '../../support/until.js';
-import type { Trial } from './trial.js';
+import { until } from '../../support/until.ts';
+import type { Trial } from './trial.ts';
 
 /** Support makes the refund in the provider's dashboard, and tells nobody. */
 export const refundInDashboard = (trial: Trial, more?: object): Promise<boolean> =>

@@ -1,7 +1,7 @@
-import { amountDisputed } from '../../../src/domain/dispute.js';
-import { isLive, isDashboardRefund, totalOf } from '../../../src/domain/money-facts.js';
-import type { PaymentView } from '../../../src/domain/payment-contract.js';
-import type { ServiceProbe } from '../../support/stack.js';
+import { amountDisputed } from '../../../src/domain/dispute.ts';
+import { isLive, isDashboardRefund, totalOf } from '../../../src/domain/money-facts.ts';
+import type { PaymentView } from '../../../src/domain/payment-contract.ts';
+import type { ServiceProbe } from '../../support/stack.ts';
 
 export type Provider = ReturnType<typeof providerOf>;
 

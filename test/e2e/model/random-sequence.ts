@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../support/random.js';
-import type { Backup } from './backups.js';
-import type { Action } from './operator.js';
+import type { Random } from '../../support/random.ts';
+import type { Backup } from './backups.ts';
+import type { Action } from './operator.ts';
 import {
   letBankDecide,
   openDispute,
   refundInDashboard,
   resolveWithoutWorkers,
-} from './outside-moves.js';
-import type { Workflow } from './runs.js';
-import type { Behavior } from './services.js';
-import { KINDS } from './subject.js';
-import { hasEnded, runTrial, stuckSteps } from './trial.js';
-import type { Setting, Trial } from './trial.js';
+} from './outside-moves.ts';
+import type { Workflow } from './runs.ts';
+import type { Behavior } from './services.ts';
+import { KINDS } from './subject.ts';
+import { hasEnded, runTrial, stuckSteps } from './trial.ts';
+import type { Setting, Trial } from './trial.ts';
 
 /** A rejection makes a step stuck at once, so it leaves the most time for the other moves. */
 const FAULTS: [Behavior, ...Behavior[]] = [

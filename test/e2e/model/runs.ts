@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import proto from '@temporalio/proto';
-import { isUnknownToTemporal } from '../../../src/saga/client/temporal/errors.js';
-import type { Subject } from './subject.js';
+import { isUnknownToTemporal } from '../../../src/saga/client/temporal/errors.ts';
+import type { Subject } from './subject.ts';
 
 export type Workflow = 'original' | 'repair';
 const WORKFLOWS: readonly Workflow[] = ['original', 'repair'];

@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import type { RunningStack } from '../../support/stack.js';
+import type { RunningStack } from '../../support/stack.ts';
 
 export type Operation = 'charge' | 'reserve' | 'refund' | 'release';
 

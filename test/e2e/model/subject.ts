@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { RunningStack, ServiceProbe } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { retried } from '../../support/wire.js';
-import { providerOf } from './provider.js';
-import type { Provider } from './provider.js';
-import type { Behavior, Services } from './services.js';
+import type { RunningStack, ServiceProbe } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { retried } from '../../support/wire.ts';
+import { providerOf } from './provider.ts';
+import type { Provider } from './provider.ts';
+import type { Behavior, Services } from './services.ts';
 
 export const KINDS = [
   'sold-out order',

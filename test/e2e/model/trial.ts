@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { RunningStack } from '../../support/stack.js';
-import { retried } from '../../support/wire.js';
-import { backupWithoutRows, restoreBackup, takeBackup } from './backups.js';
-import type { Backup } from './backups.js';
-import { operatorOf, reasonsOf } from './operator.js';
-import type { Operator } from './operator.js';
-import { runsOf } from './runs.js';
-import type { Runs } from './runs.js';
-import type { Services } from './services.js';
-import { startSubject } from './subject.js';
-import type { Debt, Kind, Start, Subject, View } from './subject.js';
-import type { Workers } from './workers.js';
+import type { RunningStack } from '../../support/stack.ts';
+import { retried } from '../../support/wire.ts';
+import { backupWithoutRows, restoreBackup, takeBackup } from './backups.ts';
+import type { Backup } from './backups.ts';
+import { operatorOf, reasonsOf } from './operator.ts';
+import type { Operator } from './operator.ts';
+import { runsOf } from './runs.ts';
+import type { Runs } from './runs.ts';
+import type { Services } from './services.ts';
+import { startSubject } from './subject.ts';
+import type { Debt, Kind, Start, Subject, View } from './subject.ts';
+import type { Workers } from './workers.ts';
 
 /** A lost workflow task and an expired lease each take seconds, and a busy machine takes longer. */
 const TIMEOUT_MS = 90_000;

@@ -1,5 +1,5 @@
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
 
 /** An outage holds up all sagas, so they get this long to go on before the next one. */
 const GAP_MS = 30_000;

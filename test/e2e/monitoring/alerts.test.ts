@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { alertRules, promtool, RULES_FILE } from '../../support/alerts.js';
-import { execute } from '../../support/process.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { alertRules, promtool, RULES_FILE } from '../../support/alerts.ts';
+import { execute } from '../../support/process.ts';
 
 /**
  * Series by name and labels, with one sample per minute, which is Prometheus's default interval.

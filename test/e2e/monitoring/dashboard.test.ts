@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { registry } from '../../../src/platform/metrics/registry.js';
+import { registry } from '../../../src/platform/metrics/registry.ts';
 // Registers the metric that only a payment service with a provider has.
-import '../../../src/services/payment/adapter/alerts.js';
-import { alertRules } from '../../support/alerts.js';
-import type { Rule } from '../../support/alerts.js';
-import { parseQuery, seriesOf, selects } from '../../support/promql.js';
-import type { Selector, Series } from '../../support/promql.js';
-import { ended } from '../../support/money.js';
-import { sharedStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { metricsAt } from '../../support/wire.js';
+import '../../../src/services/payment/adapter/alerts.ts';
+import { alertRules } from '../../support/alerts.ts';
+import type { Rule } from '../../support/alerts.ts';
+import { parseQuery, seriesOf, selects } from '../../support/promql.ts';
+import type { Selector, Series } from '../../support/promql.ts';
+import { ended } from '../../support/money.ts';
+import { sharedStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { metricsAt } from '../../support/wire.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const ORDER = { userId: 'u1', amount: 1_000 };

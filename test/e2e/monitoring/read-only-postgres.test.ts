@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { command } from '../../cli/command.js';
-import type { CommandResult } from '../../cli/command.js';
-import { alertRules } from '../../support/alerts.js';
-import { untilScheduled } from '../../support/background.js';
-import { stackOf } from '../../support/launched-stack.js';
-import { parseQuery, seriesOf, selects } from '../../support/promql.js';
-import { sharedStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { metricsAt } from '../../support/wire.js';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { command } from '../../cli/command.ts';
+import type { CommandResult } from '../../cli/command.ts';
+import { alertRules } from '../../support/alerts.ts';
+import { untilScheduled } from '../../support/background.ts';
+import { stackOf } from '../../support/launched-stack.ts';
+import { parseQuery, seriesOf, selects } from '../../support/promql.ts';
+import { sharedStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { metricsAt } from '../../support/wire.ts';
 
 const TASK_QUEUE = 'standby';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { commitCheckout, createProject } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import { itRunsAsInstalled } from './installed-app.js';
+import { commitCheckout, createProject } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import { itRunsAsInstalled } from './installed-app.ts';
 
 describe('the app, installed from a git URL,', function () {
   this.timeout(600_000); // npm installs the development dependencies and builds

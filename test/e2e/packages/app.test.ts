@@ -9,11 +9,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import packageJson from '../../../package.json' with { type: 'json' };
-import { built, ROOT } from '../../support/build.js';
-import { assertNoDeadLinks } from '../../support/markdown.js';
-import { createProject, lintTarball, packApp, runIn } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import { itRunsAsInstalled } from './installed-app.js';
+import { built, ROOT } from '../../support/build.ts';
+import { assertNoDeadLinks } from '../../support/markdown.ts';
+import { createProject, lintTarball, packApp, runIn } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import { itRunsAsInstalled } from './installed-app.ts';
 
 type Packages = Readonly<Record<string, { readonly version: string }>>;
 

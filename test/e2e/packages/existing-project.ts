@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { createProject, packCurrent, runIn, USER_PATH } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import { createDatabase } from '../../support/postgres.js';
-import { execute } from '../../support/process.js';
-import { withTestServer } from '../../support/time-skipping-executable.js';
+import { createProject, packCurrent, runIn, USER_PATH } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import { execute } from '../../support/process.ts';
+import { withTestServer } from '../../support/time-skipping-executable.ts';
 
 interface ExistingProject {
   /** A folder in `projects`. It also gets the files of `projects/shared`. */

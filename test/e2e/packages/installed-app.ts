@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startShopServices } from '../../support/shop-services.js';
-import type { Behavior, ShopServices } from '../../support/shop-services.js';
-import { freeStackPorts } from '../../../src/launcher/ports.js';
-import { launchPayment } from '../../cli/lone-service.js';
-import { startAddedServices } from '../../support/added-steps.js';
-import { living, pidsOf, stackOf } from '../../support/launched-stack.js';
-import { runIn, USER_PATH } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import { startProcess } from '../../support/process.js';
-import type { TestProcess } from '../../support/process.js';
-import { stopStack } from '../../support/stack.js';
-import { temporalCli } from '../../support/temporal-cli.js';
-import { apiClient } from '../../support/wire.js';
+import { startShopServices } from '../../support/shop-services.ts';
+import type { Behavior, ShopServices } from '../../support/shop-services.ts';
+import { freeStackPorts } from '../../../src/launcher/ports.ts';
+import { launchPayment } from '../../cli/lone-service.ts';
+import { startAddedServices } from '../../support/added-steps.ts';
+import { living, pidsOf, stackOf } from '../../support/launched-stack.ts';
+import { runIn, USER_PATH } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import { startProcess } from '../../support/process.ts';
+import type { TestProcess } from '../../support/process.ts';
+import { stopStack } from '../../support/stack.ts';
+import { temporalCli } from '../../support/temporal-cli.ts';
+import { apiClient } from '../../support/wire.ts';
 import packageJson from '../../../package.json' with { type: 'json' };
 
 /** One user's session with the app that a `before` hook has installed into the project. */

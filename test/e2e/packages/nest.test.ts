@@ -1,4 +1,4 @@
-import { describeProject } from './existing-project.js';
+import { describeProject } from './existing-project.ts';
 
 describeProject('a NestJS project with Jest, CommonJS and SDK 1.21', {
   name: 'nest',

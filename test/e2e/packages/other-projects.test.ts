@@ -1,5 +1,5 @@
-import { runIn } from '../../support/packages.js';
-import { describeProject } from './existing-project.js';
+import { runIn } from '../../support/packages.ts';
+import { describeProject } from './existing-project.ts';
 
 describeProject('a project with pnpm, ts-node and the oldest version of each peer', {
   name: 'ts-node',

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ROOT } from '../../support/build.js';
-import { createProject, packCurrent, USER_PATH } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import { createDatabase } from '../../support/postgres.js';
-import { execute } from '../../support/process.js';
+import { ROOT } from '../../support/build.ts';
+import { createProject, packCurrent, USER_PATH } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import { execute } from '../../support/process.ts';
 
 const SOURCE = join(import.meta.dirname, 'projects/prisma');
 

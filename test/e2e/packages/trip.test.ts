@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import type { SagaView } from '../../../src/saga/client/index.js';
-import { copyInstalled, createProject, installExample, runIn } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { startProcess } from '../../support/process.js';
-import type { TestProcess } from '../../support/process.js';
-import { resetToStart } from '../../support/reset.js';
-import { sharedTemporal } from '../../support/temporal.js';
-import { until } from '../../support/until.js';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import type { SagaView } from '../../../src/saga/client/index.ts';
+import { copyInstalled, createProject, installExample, runIn } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { startProcess } from '../../support/process.ts';
+import type { TestProcess } from '../../support/process.ts';
+import { resetToStart } from '../../support/reset.ts';
+import { sharedTemporal } from '../../support/temporal.ts';
+import { until } from '../../support/until.ts';
 
 interface Booking {
   readonly ref: string;

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { classPathOf } from '../../support/class-path.js';
-import { execute } from '../../support/process.js';
-import { shortTimeoutStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { classPathOf } from '../../support/class-path.ts';
+import { execute } from '../../support/process.ts';
+import { shortTimeoutStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
 
 const SHOP = fileURLToPath(new URL('./java-client/', import.meta.url));
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { startStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { runSchemathesis } from './schemathesis.js';
-import type { Interaction } from './schemathesis.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { startStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { runSchemathesis } from './schemathesis.ts';
+import type { Interaction } from './schemathesis.ts';
 
 /** The time per seed. Most findings come in the first 30 s. */
 const MAX_SECONDS = Number(process.env['SCHEMA_SECONDS'] ?? 40);

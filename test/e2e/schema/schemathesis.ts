@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
-import { execute, runProcess } from '../../support/process.js';
+import { cacheFolder } from '../../../src/launcher/temporal/cli.ts';
+import { execute, runProcess } from '../../support/process.ts';
 
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
-import { startBrowser } from '../../console/browser.js';
-import { checkPage } from '../../console/page.js';
-import { startShop, visit } from './shop.js';
-import type { Customer, Shop } from './shop.js';
+import { startBrowser } from '../../console/browser.ts';
+import { checkPage } from '../../console/page.ts';
+import { startShop, visit } from './shop.ts';
+import type { Customer, Shop } from './shop.ts';
 
 const CASES = [
   { card: 'A card with 3-D Secure', failing: [], cause: 'did not get your approval in time' },

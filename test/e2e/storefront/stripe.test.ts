@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { startBrowser } from '../../console/browser.js';
-import { until } from '../../support/until.js';
-import { startShop, visit } from './shop.js';
-import type { Shop } from './shop.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { startBrowser } from '../../console/browser.ts';
+import { until } from '../../support/until.ts';
+import { startShop, visit } from './shop.ts';
+import type { Shop } from './shop.ts';
 
 interface ElementsOptions {
   readonly amount: number;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../../support/build.js';
-import { startProcess } from '../../support/process.js';
-import type { TestProcess } from '../../support/process.js';
-import { blocksOf } from '../../support/shell.js';
+import { ROOT } from '../../support/build.ts';
+import { startProcess } from '../../support/process.ts';
+import type { TestProcess } from '../../support/process.ts';
+import { blocksOf } from '../../support/shell.ts';
 
 /** The first `npm start` of a clone builds it. */
 const START_MS = 200_000;

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { removeFolders, stackEnvironment } from '../../support/launched-stack.js';
-import { commitCheckout, createProject, USER_PATH } from '../../support/packages.js';
-import type { Project } from '../../support/packages.js';
-import type { TestProcess } from '../../support/process.js';
-import { openShell } from '../../support/shell.js';
-import { withTestServer } from '../../support/time-skipping-executable.js';
-import { openTerminal, openTutorial, stop } from './reader.js';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { removeFolders, stackEnvironment } from '../../support/launched-stack.ts';
+import { commitCheckout, createProject, USER_PATH } from '../../support/packages.ts';
+import type { Project } from '../../support/packages.ts';
+import type { TestProcess } from '../../support/process.ts';
+import { openShell } from '../../support/shell.ts';
+import { withTestServer } from '../../support/time-skipping-executable.ts';
+import { openTerminal, openTutorial, stop } from './reader.ts';
 
 // Each test depends on the previous one.
 describe('tutorial.md, pasted into an empty folder,', function () {

@@ -1,37 +1,37 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { ORDER, SOLD_OUT } from '../../faults/orders.js';
-import { createProgram } from '../../faults/program.js';
-import { stackOf } from '../../support/launched-stack.js';
-import type { Placed } from '../../support/placed.js';
-import { execute } from '../../support/process.js';
-import { unreplayable } from '../../support/replay.js';
-import { startStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { apiClient, bytesOf, isUp } from '../../support/wire.js';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import { createProgram } from '../../faults/program.ts';
+import { stackOf } from '../../support/launched-stack.ts';
+import type { Placed } from '../../support/placed.ts';
+import { execute } from '../../support/process.ts';
+import { unreplayable } from '../../support/replay.ts';
+import { startStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { apiClient, bytesOf, isUp } from '../../support/wire.ts';
 import {
   FIRST_RUNS_UNITS,
   itMigratesFirstRuns,
   resolveInTemporal,
   stageFirstRuns,
-} from './first-format.js';
-import type { FirstRuns } from './first-format.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { lacksChanges, scenariosOf, settingsOf } from './scenarios.js';
-import { assertBacklogEnds, BACKLOG_UNITS, stageBacklog } from './staged-backlog.js';
-import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.js';
-import type { StagedMoney } from './staged-money.js';
-import { assertEndsCorrectly, inputVersionOf, stageOrders, untilChecked } from './staged-orders.js';
-import type { StagedOrders } from './staged-orders.js';
-import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.js';
-import type { StagedRefunds } from './staged-refunds.js';
-import { startShop, stepScenariosOf } from './staged-steps.js';
-import type { Shop } from './staged-steps.js';
-import { stageWebhooks } from './staged-webhooks.js';
-import type { StagedWebhooks } from './staged-webhooks.js';
-import type { System } from './system.js';
+} from './first-format.ts';
+import type { FirstRuns } from './first-format.ts';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.ts';
+import { lacksChanges, scenariosOf, settingsOf } from './scenarios.ts';
+import { assertBacklogEnds, BACKLOG_UNITS, stageBacklog } from './staged-backlog.ts';
+import { assertFollows, moneyScenariosOf, stageMoney } from './staged-money.ts';
+import type { StagedMoney } from './staged-money.ts';
+import { assertEndsCorrectly, inputVersionOf, stageOrders, untilChecked } from './staged-orders.ts';
+import type { StagedOrders } from './staged-orders.ts';
+import { assertRefundSucceeds, refundScenariosOf, stageRefunds } from './staged-refunds.ts';
+import type { StagedRefunds } from './staged-refunds.ts';
+import { startShop, stepScenariosOf } from './staged-steps.ts';
+import type { Shop } from './staged-steps.ts';
+import { stageWebhooks } from './staged-webhooks.ts';
+import type { StagedWebhooks } from './staged-webhooks.ts';
+import type { System } from './system.ts';
 
 for (const release of RELEASES) {
   describe(`the current build, on a data folder of ${release.commit},`, () => {

@@ -1,18 +1,18 @@
 /** What only the first format has: runs of workflow version 1, which recovery replaces. */
 import assert from 'node:assert/strict';
-import type { OrderDocument } from '../../../src/orders/documents.js';
-import { ORDER, SOLD_OUT } from '../../faults/orders.js';
-import { ended } from '../../support/money.js';
-import { orderStore } from '../../support/orders.js';
-import { place, resend } from '../../support/placed.js';
-import type { Placed } from '../../support/placed.js';
-import { resetToStart } from '../../support/reset.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND } from './scenarios.js';
-import { compensationOf, untilChecked } from './staged-orders.js';
-import { retryUnsuccessfully, untilStuck } from './stuck-calls.js';
-import { hasReached, ledgersOf } from './system.js';
+import type { OrderDocument } from '../../../src/orders/documents.ts';
+import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import { ended } from '../../support/money.ts';
+import { orderStore } from '../../support/orders.ts';
+import { place, resend } from '../../support/placed.ts';
+import type { Placed } from '../../support/placed.ts';
+import { resetToStart } from '../../support/reset.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND } from './scenarios.ts';
+import { compensationOf, untilChecked } from './staged-orders.ts';
+import { retryUnsuccessfully, untilStuck } from './stuck-calls.ts';
+import { hasReached, ledgersOf } from './system.ts';
 
 export type FirstRuns = Readonly<
   Record<

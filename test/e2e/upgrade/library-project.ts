@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { ROOT } from '../../support/build.js';
-import { packCurrent, packIn, runIn } from '../../support/packages.js';
-import type { PackageName } from '../../support/packages.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { ROOT } from '../../support/build.ts';
+import { packCurrent, packIn, runIn } from '../../support/packages.ts';
+import type { PackageName } from '../../support/packages.ts';
 
 export interface LibraryProject {
   readonly folder: string;

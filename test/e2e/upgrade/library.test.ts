@@ -3,17 +3,17 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { build } from 'esbuild';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { createProgram } from '../../faults/program.js';
-import type { Program } from '../../faults/program.js';
-import { ROOT } from '../../support/build.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { sharedTemporal } from '../../support/temporal.js';
-import { libraryProject, TRIPS } from './library-project.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { SCENARIOS, tripsApi } from './staged-trips.js';
-import type { StagedTrip, TripScenario, TripsApi } from './staged-trips.js';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { createProgram } from '../../faults/program.ts';
+import type { Program } from '../../faults/program.ts';
+import { ROOT } from '../../support/build.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { sharedTemporal } from '../../support/temporal.ts';
+import { libraryProject, TRIPS } from './library-project.ts';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.ts';
+import { SCENARIOS, tripsApi } from './staged-trips.ts';
+import type { StagedTrip, TripScenario, TripsApi } from './staged-trips.ts';
 
 const STORES = {
   'library-tables': 'in the library’s tables',

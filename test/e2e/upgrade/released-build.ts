@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { cacheFolder } from '../../../src/launcher/temporal/cli.js';
-import { ROOT } from '../../support/build.js';
-import { copyInstalled } from '../../support/packages.js';
-import { execute } from '../../support/process.js';
+import { cacheFolder } from '../../../src/launcher/temporal/cli.ts';
+import { ROOT } from '../../support/build.ts';
+import { copyInstalled } from '../../support/packages.ts';
+import { execute } from '../../support/process.ts';
 
 export interface Release {
   /** The number of its data format. */

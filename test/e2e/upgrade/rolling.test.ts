@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
-import { load } from '../../faults/load.js';
-import { assertBoughtOnce, ORDER, SOLD_OUT } from '../../faults/orders.js';
-import type { Program } from '../../faults/program.js';
-import { startRig } from '../../faults/rig.js';
-import type { Rig } from '../../faults/rig.js';
-import { ended } from '../../support/money.js';
-import { place, resend } from '../../support/placed.js';
-import { unreplayable } from '../../support/replay.js';
-import { until } from '../../support/until.js';
-import { apiClient, bytesOf, retried } from '../../support/wire.js';
-import { BUILD_TIMEOUT_MS, LAST_RELEASE, releasedBuild } from './released-build.js';
-import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND, settingsOf } from './scenarios.js';
-import { compensationOf } from './staged-orders.js';
-import { confirmedOrder, requestRefund } from './staged-refunds.js';
-import { assertSettles, untilStuck } from './stuck-calls.js';
-import { hasReached, ledgersOf } from './system.js';
+import { load } from '../../faults/load.ts';
+import { assertBoughtOnce, ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import type { Program } from '../../faults/program.ts';
+import { startRig } from '../../faults/rig.ts';
+import type { Rig } from '../../faults/rig.ts';
+import { ended } from '../../support/money.ts';
+import { place, resend } from '../../support/placed.ts';
+import { unreplayable } from '../../support/replay.ts';
+import { until } from '../../support/until.ts';
+import { apiClient, bytesOf, retried } from '../../support/wire.ts';
+import { BUILD_TIMEOUT_MS, LAST_RELEASE, releasedBuild } from './released-build.ts';
+import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND, settingsOf } from './scenarios.ts';
+import { compensationOf } from './staged-orders.ts';
+import { confirmedOrder, requestRefund } from './staged-refunds.ts';
+import { assertSettles, untilStuck } from './stuck-calls.ts';
+import { hasReached, ledgersOf } from './system.ts';
 
 // One deploy, as the chart and Compose make it. Each test is a phase, and builds on the one before.
 describe('a rolling deploy from the last release', function () {

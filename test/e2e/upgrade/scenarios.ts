@@ -1,6 +1,6 @@
-import type { ServiceFault } from '../../support/downstream.js';
-import { ORDER, SOLD_OUT } from '../../faults/orders.js';
-import type { Release } from './released-build.js';
+import type { ServiceFault } from '../../support/downstream.ts';
+import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import type { Release } from './released-build.ts';
 
 /** An order that the released build creates, and how it must end after the upgrade. */
 export interface Scenario {

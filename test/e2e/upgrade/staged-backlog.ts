@@ -1,11 +1,11 @@
 /** Orders that wait in Temporal's task queue. */
 import assert from 'node:assert/strict';
-import { ORDER, SOLD_OUT } from '../../faults/orders.js';
-import { ended } from '../../support/money.js';
-import { place, resend } from '../../support/placed.js';
-import type { Placed } from '../../support/placed.js';
-import { ledgersOf } from './system.js';
-import type { System } from './system.js';
+import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import { ended } from '../../support/money.ts';
+import { place, resend } from '../../support/placed.ts';
+import type { Placed } from '../../support/placed.ts';
+import { ledgersOf } from './system.ts';
+import type { System } from './system.ts';
 
 const BODIES = [ORDER, ORDER, SOLD_OUT, ORDER, ORDER, SOLD_OUT, ORDER, ORDER];
 

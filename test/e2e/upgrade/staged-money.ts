@@ -1,18 +1,18 @@
 /** What format 3 and later can leave behind: money that has changed at the provider, resolves, and returns of single units. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { ORDER, SOLD_OUT } from '../../faults/orders.js';
-import type { ServiceFault } from '../../support/downstream.js';
-import { ended } from '../../support/money.js';
-import { place } from '../../support/placed.js';
-import { until } from '../../support/until.js';
-import type { Release } from './released-build.js';
-import { REJECTED_REFUND } from './scenarios.js';
-import { compensationOf } from './staged-orders.js';
-import { requestRefund } from './staged-refunds.js';
-import { untilStuck } from './stuck-calls.js';
-import { addFaults, hasReached } from './system.js';
-import type { System } from './system.js';
+import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import type { ServiceFault } from '../../support/downstream.ts';
+import { ended } from '../../support/money.ts';
+import { place } from '../../support/placed.ts';
+import { until } from '../../support/until.ts';
+import type { Release } from './released-build.ts';
+import { REJECTED_REFUND } from './scenarios.ts';
+import { compensationOf } from './staged-orders.ts';
+import { requestRefund } from './staged-refunds.ts';
+import { untilStuck } from './stuck-calls.ts';
+import { addFaults, hasReached } from './system.ts';
+import type { System } from './system.ts';
 
 interface Phase {
   readonly act: (system: System, orderId: string) => Promise<unknown>;

@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
-import type { ServiceFault } from '../../support/downstream.js';
-import { inputOf } from '../../../src/saga/client/temporal/history.js';
-import { settlePayment } from '../../support/approval.js';
-import { ended } from '../../support/money.js';
-import { resend, place } from '../../support/placed.js';
-import type { Placed } from '../../support/placed.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
-import type { WireResponse } from '../../support/wire.js';
-import type { Release } from './released-build.js';
-import { REJECTED_REFUND, scenariosOf } from './scenarios.js';
-import type { Scenario } from './scenarios.js';
-import { assertSettles, retryUnsuccessfully } from './stuck-calls.js';
-import type { Audit, Call } from './stuck-calls.js';
-import { hasReached, ledgersOf, serviceOf } from './system.js';
-import type { System } from './system.js';
+import type { ServiceFault } from '../../support/downstream.ts';
+import { inputOf } from '../../../src/saga/client/temporal/history.ts';
+import { settlePayment } from '../../support/approval.ts';
+import { ended } from '../../support/money.ts';
+import { resend, place } from '../../support/placed.ts';
+import type { Placed } from '../../support/placed.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
+import type { WireResponse } from '../../support/wire.ts';
+import type { Release } from './released-build.ts';
+import { REJECTED_REFUND, scenariosOf } from './scenarios.ts';
+import type { Scenario } from './scenarios.ts';
+import { assertSettles, retryUnsuccessfully } from './stuck-calls.ts';
+import type { Audit, Call } from './stuck-calls.ts';
+import { hasReached, ledgersOf, serviceOf } from './system.ts';
+import type { System } from './system.ts';
 
 export interface StagedOrder extends Placed {
   /** The released build's final response; undefined for an open order. */

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import type { ServiceFault } from '../../support/downstream.js';
-import { ORDER } from '../../faults/orders.js';
-import { ended } from '../../support/money.js';
-import { place } from '../../support/placed.js';
-import { until } from '../../support/until.js';
-import { bytesOf } from '../../support/wire.js';
-import type { WireResponse } from '../../support/wire.js';
-import type { Release } from './released-build.js';
-import { REJECTED_REFUND } from './scenarios.js';
-import { assertSettles, readCall, retryUnsuccessfully } from './stuck-calls.js';
-import type { Action, Audit, Call } from './stuck-calls.js';
-import { addFaults, hasReached, ledgersOf, serviceOf } from './system.js';
-import type { System } from './system.js';
+import type { ServiceFault } from '../../support/downstream.ts';
+import { ORDER } from '../../faults/orders.ts';
+import { ended } from '../../support/money.ts';
+import { place } from '../../support/placed.ts';
+import { until } from '../../support/until.ts';
+import { bytesOf } from '../../support/wire.ts';
+import type { WireResponse } from '../../support/wire.ts';
+import type { Release } from './released-build.ts';
+import { REJECTED_REFUND } from './scenarios.ts';
+import { assertSettles, readCall, retryUnsuccessfully } from './stuck-calls.ts';
+import type { Action, Audit, Call } from './stuck-calls.ts';
+import { addFaults, hasReached, ledgersOf, serviceOf } from './system.ts';
+import type { System } from './system.ts';
 
 /** A refund that the released build creates. Each must succeed after the upgrade. */
 export interface RefundScenario {

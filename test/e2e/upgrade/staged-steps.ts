@@ -1,17 +1,17 @@
 /** What format 4 and later can leave open with `ORDER_CHECKS` and `ORDER_STEPS`. The shop's services run through the upgrade. */
 import assert from 'node:assert/strict';
-import { startShopServices } from '../../support/shop-services.js';
-import type { Behavior, ShopCall } from '../../support/shop-services.js';
-import type { OrderDocument, StepDocument } from '../../../src/orders/documents.js';
-import { ORDER } from '../../faults/orders.js';
-import { ended } from '../../support/money.js';
-import { eventsOf } from '../../support/order-runs.js';
-import { place, resend } from '../../support/placed.js';
-import type { Placed } from '../../support/placed.js';
-import { until } from '../../support/until.js';
-import type { Release } from './released-build.js';
-import { ledgersOf } from './system.js';
-import type { System } from './system.js';
+import { startShopServices } from '../../support/shop-services.ts';
+import type { Behavior, ShopCall } from '../../support/shop-services.ts';
+import type { OrderDocument, StepDocument } from '../../../src/orders/documents.ts';
+import { ORDER } from '../../faults/orders.ts';
+import { ended } from '../../support/money.ts';
+import { eventsOf } from '../../support/order-runs.ts';
+import { place, resend } from '../../support/placed.ts';
+import type { Placed } from '../../support/placed.ts';
+import { until } from '../../support/until.ts';
+import type { Release } from './released-build.ts';
+import { ledgersOf } from './system.ts';
+import type { System } from './system.ts';
 
 /** By the name of a call, such as `points` or `compensate points`. Every other call works. */
 type Behaviors = Readonly<Record<string, Behavior>>;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import type { SagaStatus, SagaView, StepRecord } from '../../../src/saga/client/index.js';
-import { until } from '../../support/until.js';
+import type { SagaStatus, SagaView, StepRecord } from '../../../src/saga/client/index.ts';
+import { until } from '../../support/until.ts';
 
 export interface TripScenario {
   readonly name: string;

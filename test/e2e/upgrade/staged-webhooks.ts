@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { ORDER, SOLD_OUT, WAIT } from '../../faults/orders.js';
-import { until } from '../../support/until.js';
-import { startReceiver, verify } from '../../webhooks/support.js';
-import type { Received } from '../../webhooks/support.js';
-import type { System } from './system.js';
+import { ORDER, SOLD_OUT, WAIT } from '../../faults/orders.ts';
+import { until } from '../../support/until.ts';
+import { startReceiver, verify } from '../../webhooks/support.ts';
+import type { Received } from '../../webhooks/support.ts';
+import type { System } from './system.ts';
 
 /** A separate tenant, so that no other order has an event. */
 const token = 'other-token';

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import type { OrderDocument } from '../../../src/orders/documents.js';
-import { createOrderReader } from '../../../src/orders/store/orders.js';
-import { ORDER } from '../../faults/orders.js';
-import { ended } from '../../support/money.js';
-import { LIMITS } from '../../support/orders.js';
-import { place } from '../../support/placed.js';
-import { unreplayable } from '../../support/replay.js';
-import { startStack, stopStack } from '../../support/stack.js';
-import type { RunningStack } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
-import { requestRefund } from './staged-refunds.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import type { OrderDocument } from '../../../src/orders/documents.ts';
+import { createOrderReader } from '../../../src/orders/store/orders.ts';
+import { ORDER } from '../../faults/orders.ts';
+import { ended } from '../../support/money.ts';
+import { LIMITS } from '../../support/orders.ts';
+import { place } from '../../support/placed.ts';
+import { unreplayable } from '../../support/replay.ts';
+import { startStack, stopStack } from '../../support/stack.ts';
+import type { RunningStack } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.ts';
+import { requestRefund } from './staged-refunds.ts';
 
 const BODY = { ...ORDER, amount: 3_000, currency: 'USD', paymentMethod: 'pm_card_visa' };
 

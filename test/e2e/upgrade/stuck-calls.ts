@@ -1,11 +1,11 @@
 /** An operator's retry and resolve, in the form that every release accepts. */
 import assert from 'node:assert/strict';
-import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.js';
-import type { ServiceFault } from '../../support/downstream.js';
-import type { StepDocument } from '../../../src/orders/documents.js';
-import { until } from '../../support/until.js';
-import { serviceOf } from './system.js';
-import type { System } from './system.js';
+import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.ts';
+import type { ServiceFault } from '../../support/downstream.ts';
+import type { StepDocument } from '../../../src/orders/documents.ts';
+import { until } from '../../support/until.ts';
+import { serviceOf } from './system.ts';
+import type { System } from './system.ts';
 
 export type Action = 'retry' | 'resolve';
 export type Audit = NonNullable<StepDocument['interventions']>;

@@ -1,6 +1,6 @@
 /** What the upgrade tests need of a deployment, whichever builds run it. */
-import type { ServiceFault } from '../../support/downstream.js';
-import type { RunningStack, ServiceProbe } from '../../support/stack.js';
+import type { ServiceFault } from '../../support/downstream.ts';
+import type { RunningStack, ServiceProbe } from '../../support/stack.ts';
 
 export type System = Pick<
   RunningStack,

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { migrate } from '../../../src/platform/postgres/migrate.js';
-import { migratorOf } from '../../../src/saga/internal/index.js';
-import { createDeliveries } from '../../../src/webhooks/deliveries.js';
-import type { createEndpoints } from '../../../src/webhooks/endpoints.js';
-import { failingEndpoints } from '../../../src/webhooks/failing-endpoints.js';
-import { createQueue, queryOf } from '../../../src/webhooks/queue.js';
-import type { Queue } from '../../../src/webhooks/queue.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { insertOrder } from '../../webhooks/support.js';
-import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.js';
+import { migrate } from '../../../src/platform/postgres/migrate.ts';
+import { migratorOf } from '../../../src/saga/internal/index.ts';
+import { createDeliveries } from '../../../src/webhooks/deliveries.ts';
+import type { createEndpoints } from '../../../src/webhooks/endpoints.ts';
+import { failingEndpoints } from '../../../src/webhooks/failing-endpoints.ts';
+import { createQueue, queryOf } from '../../../src/webhooks/queue.ts';
+import type { Queue } from '../../../src/webhooks/queue.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { insertOrder } from '../../webhooks/support.ts';
+import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.ts';
 
 interface Stores {
   readonly createQueue: typeof createQueue;

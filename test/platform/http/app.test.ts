@@ -4,12 +4,12 @@ import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { pino } from 'pino';
 import { Type } from 'typebox';
-import { createHttpApp } from '../../../src/platform/http/app.js';
-import type { HttpApp } from '../../../src/platform/http/app.js';
-import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.js';
-import { allowEmptyBody } from '../../../src/platform/http/no-body.js';
-import { Problem } from '../../../src/platform/http/problem.js';
-import { until } from '../../support/until.js';
+import { createHttpApp } from '../../../src/platform/http/app.ts';
+import type { HttpApp } from '../../../src/platform/http/app.ts';
+import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.ts';
+import { allowEmptyBody } from '../../../src/platform/http/no-body.ts';
+import { Problem } from '../../../src/platform/http/problem.ts';
+import { until } from '../../support/until.ts';
 
 const Body = Type.Object(
   { amount: Type.Optional(Type.Integer({ minimum: 1 })) },

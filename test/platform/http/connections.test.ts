@@ -7,10 +7,10 @@ import { connect } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { pino } from 'pino';
-import { createHttpApp } from '../../../src/platform/http/app.js';
-import type { HttpApp } from '../../../src/platform/http/app.js';
-import { Overloaded } from '../../../src/saga/postgres/index.js';
-import { until } from '../../support/until.js';
+import { createHttpApp } from '../../../src/platform/http/app.ts';
+import type { HttpApp } from '../../../src/platform/http/app.ts';
+import { Overloaded } from '../../../src/saga/postgres/index.ts';
+import { until } from '../../support/until.ts';
 
 const MAX = 3;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
-import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.js';
-import { parseJson } from '../../../src/platform/http/parse-json.js';
-import { Problem } from '../../../src/platform/http/problem.js';
+import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.ts';
+import { parseJson } from '../../../src/platform/http/parse-json.ts';
+import { Problem } from '../../../src/platform/http/problem.ts';
 import {
   BODY_CASES,
   bytesOf,
@@ -10,7 +10,7 @@ import {
   KEY_CASES,
   newKey,
   REQUEST_CASES,
-} from '../../support/corpus/corpus.js';
+} from '../../support/corpus/corpus.ts';
 
 /** What a function returns, or the slug of the problem that it throws. */
 function outcomeOf<T>(read: () => T): { readonly value: T } | { readonly refused: string } {

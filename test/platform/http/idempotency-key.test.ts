@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import * as fc from 'fast-check';
-import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.js';
-import { Problem } from '../../../src/platform/http/problem.js';
+import { readIdempotencyKey } from '../../../src/platform/http/idempotency-key.ts';
+import { Problem } from '../../../src/platform/http/problem.ts';
 
 const read = (...rawHeaders: string[]): string =>
   readIdempotencyKey({ rawHeaders } as unknown as IncomingMessage);

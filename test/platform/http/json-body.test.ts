@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { parseJson } from '../../../src/platform/http/parse-json.js';
-import { Problem } from '../../../src/platform/http/problem.js';
+import { parseJson } from '../../../src/platform/http/parse-json.ts';
+import { Problem } from '../../../src/platform/http/problem.ts';
 
 const parse = (text: string): unknown => parseJson(Buffer.from(text));
 

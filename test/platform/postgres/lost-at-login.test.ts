@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import pg from 'pg';
-import { isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
-import { migrate } from '../../../src/saga/postgres/index.js';
-import { openPool } from '../../support/postgres.js';
+import { isDatabaseUnavailable } from '../../../src/platform/postgres/pool.ts';
+import { migrate } from '../../../src/saga/postgres/index.ts';
+import { openPool } from '../../support/postgres.ts';
 
 function message(type: string, body: string): Buffer {
   const bytes = Buffer.from(`${type}0000${body}`);

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 
 const FIRST = new URL('../../../migrations/orders/0001.do.claims-and-orders.sql', import.meta.url);
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
-import { connectionName } from '../../../src/platform/postgres/older-processes.js';
-import { migratorOf } from '../../../src/saga/internal/index.js';
-import { listenForOutcomes } from '../../../src/saga/postgres/index.js';
-import { command } from '../../cli/command.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
+import { connectionName } from '../../../src/platform/postgres/older-processes.ts';
+import { migratorOf } from '../../../src/saga/internal/index.ts';
+import { listenForOutcomes } from '../../../src/saga/postgres/index.ts';
+import { command } from '../../cli/command.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
 
 const MIGRATIONS = {
   folder: new URL('../../../migrations/orders', import.meta.url),

@@ -5,13 +5,13 @@ import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { freePort } from '../../../src/platform/http/free-port.js';
-import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
-import { Overloaded } from '../../../src/saga/postgres/index.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { freePort } from '../../../src/platform/http/free-port.ts';
+import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.ts';
+import { Overloaded } from '../../../src/saga/postgres/index.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
 
 describe('a pool of connections', () => {
   let database: TestDatabase;

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import pg from 'pg';
-import { DATABASES, migrate, schemaVersions } from '../../../src/platform/postgres/migrate.js';
-import { checkDatabase } from '../../../src/platform/postgres/startup.js';
-import { searchPathParameter } from '../../../src/platform/postgres/url.js';
-import { toSagaRow } from '../../../src/saga/internal/index.js';
-import { migrate as migrateLibrary } from '../../../src/saga/postgres/index.js';
-import { defaultTable } from '../../../src/saga/postgres/table.js';
-import { ROOT } from '../../support/build.js';
-import { createDatabase, openPool } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { DATABASES, migrate, schemaVersions } from '../../../src/platform/postgres/migrate.ts';
+import { checkDatabase } from '../../../src/platform/postgres/startup.ts';
+import { searchPathParameter } from '../../../src/platform/postgres/url.ts';
+import { toSagaRow } from '../../../src/saga/internal/index.ts';
+import { migrate as migrateLibrary } from '../../../src/saga/postgres/index.ts';
+import { defaultTable } from '../../../src/saga/postgres/table.ts';
+import { ROOT } from '../../support/build.ts';
+import { createDatabase, openPool } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 
 describe('a shop’s own database', () => {
   let database: TestDatabase;

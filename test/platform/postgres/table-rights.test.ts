@@ -4,16 +4,16 @@ import { cp, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.js';
-import { parseConfig } from '../../../src/platform/config.js';
-import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.js';
-import type { DatabaseName } from '../../../src/platform/postgres/migrate.js';
-import { giveMissingRights } from '../../../src/platform/postgres/table-rights.js';
-import { applyMigrations } from '../../../src/saga/internal/index.js';
-import { DATABASES as VARIABLES } from '../../support/databases.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.ts';
+import { parseConfig } from '../../../src/platform/config.ts';
+import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.ts';
+import type { DatabaseName } from '../../../src/platform/postgres/migrate.ts';
+import { giveMissingRights } from '../../../src/platform/postgres/table-rights.ts';
+import { applyMigrations } from '../../../src/saga/internal/index.ts';
+import { DATABASES as VARIABLES } from '../../support/databases.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 
 /** A released migration never changes, so a release's database is that of its last version. */
 const VERSIONS = {

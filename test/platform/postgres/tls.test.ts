@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { migrate } from '../../../src/platform/postgres/migrate.js';
-import { startTlsProxy } from '../../support/postgres-tls.js';
-import { createDatabase, openPool } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { migrate } from '../../../src/platform/postgres/migrate.ts';
+import { startTlsProxy } from '../../support/postgres-tls.ts';
+import { createDatabase, openPool } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 
 describe('a URL with which psql connects', () => {
   let database: TestDatabase;

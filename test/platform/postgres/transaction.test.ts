@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.js';
-import { inTransaction } from '../../../src/saga/postgres/index.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { createPool, isDatabaseUnavailable } from '../../../src/platform/postgres/pool.ts';
+import { inTransaction } from '../../../src/saga/postgres/index.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 
 describe('a transaction whose process is frozen', () => {
   let database: TestDatabase;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { parseConfig } from '../../../src/platform/config.js';
-import { urlWarnings } from '../../../src/platform/postgres/url.js';
+import { parseConfig } from '../../../src/platform/config.ts';
+import { urlWarnings } from '../../../src/platform/postgres/url.ts';
 
 const warningsOf = (query: string, variable = 'DATABASE_URL') =>
   urlWarnings(parseConfig({ [variable]: `postgres://shop:secret@db/shop?${query}` }));

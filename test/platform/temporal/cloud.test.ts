@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { parseConfig, processEnvironment } from '../../../src/platform/config.js';
-import { connectTemporal } from '../../../src/platform/temporal/connect.js';
-import type { Temporal } from '../../../src/platform/temporal/connect.js';
+import { parseConfig, processEnvironment } from '../../../src/platform/config.ts';
+import { connectTemporal } from '../../../src/platform/temporal/connect.ts';
+import type { Temporal } from '../../../src/platform/temporal/connect.ts';
 import {
   keepRegistering,
   missingSearchAttributes,
   SEARCH_ATTRIBUTES,
-} from '../../../src/platform/temporal/search-attributes.js';
-import { temporalChecks } from '../../../src/cli/doctor/temporal-checks.js';
-import { startApi } from '../../api/stack.js';
-import type { ApiStack } from '../../api/stack.js';
-import { built } from '../../support/build.js';
-import { startCloudProxy } from '../../support/cloud.js';
-import { execute, runProcess } from '../../support/process.js';
-import { temporalCli } from '../../support/temporal-cli.js';
-import { sharedTemporal } from '../../support/temporal.js';
-import { until } from '../../support/until.js';
+} from '../../../src/platform/temporal/search-attributes.ts';
+import { temporalChecks } from '../../../src/cli/doctor/temporal-checks.ts';
+import { startApi } from '../../api/stack.ts';
+import type { ApiStack } from '../../api/stack.ts';
+import { built } from '../../support/build.ts';
+import { startCloudProxy } from '../../support/cloud.ts';
+import { execute, runProcess } from '../../support/process.ts';
+import { temporalCli } from '../../support/temporal-cli.ts';
+import { sharedTemporal } from '../../support/temporal.ts';
+import { until } from '../../support/until.ts';
 
 const MIGRATE = fileURLToPath(new URL('../../../dist/postgres/run-migrations.js', import.meta.url));
 

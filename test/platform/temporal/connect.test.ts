@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
-import { temporaryFolder } from '../../support/cleanup.js';
-import { temporalConfig } from '../../../src/platform/temporal/connect.js';
-import { writeTemporalProfile } from '../../../src/launcher/data-folder.js';
+import { temporaryFolder } from '../../support/cleanup.ts';
+import { temporalConfig } from '../../../src/platform/temporal/connect.ts';
+import { writeTemporalProfile } from '../../../src/launcher/data-folder.ts';
 
 describe('the Temporal connection settings', () => {
   it('treat an empty variable as unset', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { defaultPayloadConverter } from '@temporalio/common';
-import { parseConfig } from '../../../src/platform/config.js';
-import { encryptionCodec } from '../../../src/platform/temporal/encryption.js';
+import { parseConfig } from '../../../src/platform/config.ts';
+import { encryptionCodec } from '../../../src/platform/temporal/encryption.ts';
 
 const keyOf = (byte: number) => Buffer.alloc(32, byte).toString('base64');
 const [OLD, NEW] = [`old:${keyOf(1)}`, `new:${keyOf(2)}`];

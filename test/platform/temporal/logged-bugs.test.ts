@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { bugIn } from '../../../src/platform/temporal/logged-bugs.js';
+import { bugIn } from '../../../src/platform/temporal/logged-bugs.ts';
 
 const FRAME = 'at placeOrder (/app/src/workflows/place-order.ts:17:25)';
 const stackOf = (headline: string) =>

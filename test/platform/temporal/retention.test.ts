@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
-import { historyRetention, watchRetention } from '../../../src/platform/temporal/retention.js';
-import { until } from '../../support/until.js';
+import { historyRetention, watchRetention } from '../../../src/platform/temporal/retention.ts';
+import { until } from '../../support/until.ts';
 
 const DAY_SECONDS = 86_400;
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { actionsPer, parseActions } from '../../../bench/actions.js';
+import { actionsPer, parseActions } from '../../../bench/actions.ts';
 
 describe("the benchmark's count of Temporal actions:", () => {
   it("adds up the `action` metric by type, without the server's own namespace", () => {

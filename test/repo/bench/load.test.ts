@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { anOrder, drive } from '../../../bench/load.js';
-import type { LoadResult } from '../../../bench/load.js';
-import { startServer } from '../../support/local-server.js';
-import type { LocalServer } from '../../support/local-server.js';
+import { anOrder, drive } from '../../../bench/load.ts';
+import type { LoadResult } from '../../../bench/load.ts';
+import { startServer } from '../../support/local-server.ts';
+import type { LocalServer } from '../../support/local-server.ts';
 
 describe("the benchmark's clients:", () => {
   let server: LocalServer;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { Phase } from '../../../bench/phase.js';
-import { fillPage, PAGE } from '../../../bench/report/page.js';
-import { ratioTable } from '../../../bench/report/ratios.js';
-import { sizingSection } from '../../../bench/report/sizing.js';
-import type { Results, Row } from '../../../bench/results.js';
-import { orders, REPLAYS, shop, SIZING, soldOut } from '../../../bench/systems/catalog.js';
-import type { SystemName } from '../../../bench/systems/catalog.js';
+import type { Phase } from '../../../bench/phase.ts';
+import { fillPage, PAGE } from '../../../bench/report/page.ts';
+import { ratioTable } from '../../../bench/report/ratios.ts';
+import { sizingSection } from '../../../bench/report/sizing.ts';
+import type { Results, Row } from '../../../bench/results.ts';
+import { orders, REPLAYS, shop, SIZING, soldOut } from '../../../bench/systems/catalog.ts';
+import type { SystemName } from '../../../bench/systems/catalog.ts';
 
 const row = (system: SystemName, phase: Phase, figures: Partial<Row>): Row => ({
   system,

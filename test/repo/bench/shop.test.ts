@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { json } from 'node:stream/consumers';
-import { runClients } from '../../../bench/load.js';
-import { openShop } from '../../../bench/shop.js';
-import { startServer } from '../../support/local-server.js';
+import { runClients } from '../../../bench/load.ts';
+import { openShop } from '../../../bench/shop.ts';
+import { startServer } from '../../support/local-server.ts';
 
 describe("the benchmark's shop", () => {
   it('approves a tenth of the orders, and names a webhook that does not arrive', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { SteadyWindow } from '../../../bench/steady-window.js';
+import { SteadyWindow } from '../../../bench/steady-window.ts';
 
 describe("the benchmark's steady window:", () => {
   it('leaves out the ramp-up and the drain', () => {

@@ -1,13 +1,13 @@
 /** Generates the lists of errors in the manual from the problem catalogues. `npm run docs:errors` runs it. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { headersOfProblem, isOutcome } from '../../../src/api/openapi/problem-documents.js';
-import { ALL_PROBLEMS } from '../../../src/api/problems.js';
-import { REFUND_FAILED } from '../../../src/orders/refund-responses.js';
-import type { ProblemType } from '../../../src/platform/http/problem.js';
-import { INVENTORY_PROBLEMS } from '../../../src/services/inventory/problems.js';
-import { PAYMENT_PROBLEMS } from '../../../src/services/payment/problems.js';
-import { SERVICE_PROBLEMS } from '../../../src/services/problems.js';
+import { headersOfProblem, isOutcome } from '../../../src/api/openapi/problem-documents.ts';
+import { ALL_PROBLEMS } from '../../../src/api/problems.ts';
+import { REFUND_FAILED } from '../../../src/orders/refund-responses.ts';
+import type { ProblemType } from '../../../src/platform/http/problem.ts';
+import { INVENTORY_PROBLEMS } from '../../../src/services/inventory/problems.ts';
+import { PAYMENT_PROBLEMS } from '../../../src/services/payment/problems.ts';
+import { SERVICE_PROBLEMS } from '../../../src/services/problems.ts';
 
 /** The problems of each list, by the name of its marker in the page. */
 type Lists = Readonly<Record<string, readonly ProblemType[]>>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { ALL_PROBLEMS } from '../../../src/api/problems.js';
-import { FAILURES } from '../../../src/domain/failures.js';
-import { generatePage, PAGES, readPage } from './error-reference.js';
+import { ALL_PROBLEMS } from '../../../src/api/problems.ts';
+import { FAILURES } from '../../../src/domain/failures.ts';
+import { generatePage, PAGES, readPage } from './error-reference.ts';
 
 describe('the error reference', () => {
   for (const page of PAGES) {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { ENTRY_POINTS } from '../../../scripts/entry-points.js';
-import { ROOT } from '../../support/build.js';
-import { deadLinks, headingsOf, linksOf } from '../../support/markdown.js';
-import type { Link } from '../../support/markdown.js';
-import { filesBelow } from '../../support/repository.js';
+import { ENTRY_POINTS } from '../../../scripts/entry-points.ts';
+import { ROOT } from '../../support/build.ts';
+import { deadLinks, headingsOf, linksOf } from '../../support/markdown.ts';
+import type { Link } from '../../support/markdown.ts';
+import { filesBelow } from '../../support/repository.ts';
 
 /** Keeps pages with pictures fast on a slow connection. */
 const MAX_PICTURE_BYTES = 160_000;

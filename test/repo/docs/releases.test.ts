@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../../support/build.js';
-import { filesBelow } from '../../support/repository.js';
+import { ROOT } from '../../support/build.ts';
+import { filesBelow } from '../../support/repository.ts';
 
 const UPGRADE_PAGE = 'docs/upgrade.md';
 

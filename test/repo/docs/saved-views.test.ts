@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Client, Connection } from '@temporalio/client';
-import { sharedTemporal } from '../../support/temporal.js';
+import { sharedTemporal } from '../../support/temporal.ts';
 
 describe('the Web UI queries of docs/operations.md', () => {
   it('are all accepted by Temporal', async () => {

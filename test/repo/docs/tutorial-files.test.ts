@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { HAS_ADDED_STEPS } from '../../support/added-steps.js';
-import { ROOT } from '../../support/build.js';
-import { filesBelow } from '../../support/repository.js';
-import { blocksOf } from '../../support/shell.js';
+import { HAS_ADDED_STEPS } from '../../support/added-steps.ts';
+import { ROOT } from '../../support/build.ts';
+import { filesBelow } from '../../support/repository.ts';
+import { blocksOf } from '../../support/shell.ts';
 
 describe('the tutorial', () => {
   const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { check } from '../../../hammer/checks/check.js';
-import type { Invariant } from '../../../hammer/checks/violation.js';
+import { check } from '../../../hammer/checks/check.ts';
+import type { Invariant } from '../../../hammer/checks/violation.ts';
 import {
   CANCELLED,
   charge,
@@ -9,9 +9,9 @@ import {
   confirmed,
   intentOf,
   journalOf,
-} from './clean-run.js';
-import { orderId, place, refund, release, remove, reserve, SOLD_OUT } from './clean-run.js';
-import type { Run } from './clean-run.js';
+} from './clean-run.ts';
+import { orderId, place, refund, release, remove, reserve, SOLD_OUT } from './clean-run.ts';
+import type { Run } from './clean-run.ts';
 
 /** Gives the run a check that every order has passed, and these effects of `points` in the confirmed order. */
 const withPoints =

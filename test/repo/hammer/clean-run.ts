@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { check } from '../../../hammer/checks/check.js';
-import type { Entry, InventoryLine, Journal, PaymentLine, Timed } from '../../../hammer/journal.js';
-import type { OrderDocument, RefundDocument } from '../../../hammer/journal.js';
+import { check } from '../../../hammer/checks/check.ts';
+import type { Entry, InventoryLine, Journal, PaymentLine, Timed } from '../../../hammer/journal.ts';
+import type { OrderDocument, RefundDocument } from '../../../hammer/journal.ts';
 
 /** A clean run as the hammer records it. Tests mutate it to plant violations. */
 export interface Run {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { devNull } from 'node:os';
-import type { Clients } from '../../../hammer/clients.js';
-import { collectFinalState } from '../../../hammer/collect.js';
-import { openJournal } from '../../../hammer/journal.js';
-import type { Journal } from '../../../hammer/journal.js';
-import { SKUS } from '../../../hammer/plan.js';
-import type { Product } from '../../../hammer/product.js';
-import { startServer } from '../../support/local-server.js';
+import type { Clients } from '../../../hammer/clients.ts';
+import { collectFinalState } from '../../../hammer/collect.ts';
+import { openJournal } from '../../../hammer/journal.ts';
+import type { Journal } from '../../../hammer/journal.ts';
+import { SKUS } from '../../../hammer/plan.ts';
+import type { Product } from '../../../hammer/product.ts';
+import { startServer } from '../../support/local-server.ts';
 
 describe('the ledgers that the hammer collects', () => {
   it('include the stock of every SKU, even if a service fails at first', async () => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { AUDIT_DIFFERENCES } from '../../../hammer/checks/coverage.js';
-import { createCoverageWatch } from '../../../hammer/coverage-watch.js';
-import type { CoverageWatch } from '../../../hammer/coverage-watch.js';
-import { createFaultControl } from '../../support/downstream.js';
-import { serveOnLoopback } from '../../support/local-server.js';
+import { AUDIT_DIFFERENCES } from '../../../hammer/checks/coverage.ts';
+import { createCoverageWatch } from '../../../hammer/coverage-watch.ts';
+import type { CoverageWatch } from '../../../hammer/coverage-watch.ts';
+import { createFaultControl } from '../../support/downstream.ts';
+import { serveOnLoopback } from '../../support/local-server.ts';
 
 const KEPT = 'orders that keep money and need an operator';
 const PAGES = [

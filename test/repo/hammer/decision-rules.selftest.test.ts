@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { OrderDocument, ReviewEntry } from '../../../hammer/journal.js';
+import type { OrderDocument, ReviewEntry } from '../../../hammer/journal.ts';
 import {
   CANCELLED,
   changeDocument,
@@ -7,8 +7,8 @@ import {
   CONFIRMED,
   findingsOf,
   SOLD_OUT,
-} from './clean-run.js';
-import type { Run } from './clean-run.js';
+} from './clean-run.ts';
+import type { Run } from './clean-run.ts';
 
 const PASSED_AT = '2026-01-01T00:00:20.000Z';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { check } from '../../../hammer/checks/check.js';
-import type { Entry, Invoke, RefundDocument, Timed } from '../../../hammer/journal.js';
-import { CANCELLED, changeDocument, cleanRun, CONFIRMED, event } from './clean-run.js';
-import { journalOf, refund, remove } from './clean-run.js';
-import type { Run } from './clean-run.js';
+import { check } from '../../../hammer/checks/check.ts';
+import type { Entry, Invoke, RefundDocument, Timed } from '../../../hammer/journal.ts';
+import { CANCELLED, changeDocument, cleanRun, CONFIRMED, event } from './clean-run.ts';
+import { journalOf, refund, remove } from './clean-run.ts';
+import type { Run } from './clean-run.ts';
 
 const REFUND = `REF-${'1'.repeat(32)}`;
 const START_MS = Date.parse('2026-01-01T00:00:00Z');

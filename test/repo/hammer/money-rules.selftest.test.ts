@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { AuditRow, AuditRun, OrderDocument, RefundDocument } from '../../../hammer/journal.js';
-import { CANCELLED, changeDocument, cleanRun, CONFIRMED, event, findingsOf } from './clean-run.js';
-import { refund, remove, SOLD_OUT } from './clean-run.js';
-import type { Run } from './clean-run.js';
+import type { AuditRow, AuditRun, OrderDocument, RefundDocument } from '../../../hammer/journal.ts';
+import { CANCELLED, changeDocument, cleanRun, CONFIRMED, event, findingsOf } from './clean-run.ts';
+import { refund, remove, SOLD_OUT } from './clean-run.ts';
+import type { Run } from './clean-run.ts';
 
 const DISPUTE = { id: 'du_1', status: 'lost', amount: 60 };
 const OUTSIDE = listed(CONFIRMED, 'provider', 40, 'succeeded');

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { LANES } from '../../../hammer/faults/faults.js';
-import { catcherIn } from '../../../hammer/mutants/judges.js';
-import type { MochaReport } from '../../../hammer/mutants/judges.js';
-import { MUTANTS } from '../../../hammer/mutants/mutants.js';
-import { resultsPage } from '../../../hammer/mutants/results-page.js';
+import { LANES } from '../../../hammer/faults/faults.ts';
+import { catcherIn } from '../../../hammer/mutants/judges.ts';
+import type { MochaReport } from '../../../hammer/mutants/judges.ts';
+import { MUTANTS } from '../../../hammer/mutants/mutants.ts';
+import { resultsPage } from '../../../hammer/mutants/results-page.ts';
 
 const urlOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
 const read = (file: string): string => readFileSync(urlOf(file), 'utf8');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { devNull } from 'node:os';
-import { missingCoverage } from '../../../hammer/checks/coverage.js';
-import type { Clients } from '../../../hammer/clients.js';
-import type { FaultContext } from '../../../hammer/faults/fault.js';
-import { createNemesis } from '../../../hammer/faults/nemesis.js';
-import { openJournal } from '../../../hammer/journal.js';
-import type { Product } from '../../../hammer/product.js';
+import { missingCoverage } from '../../../hammer/checks/coverage.ts';
+import type { Clients } from '../../../hammer/clients.ts';
+import type { FaultContext } from '../../../hammer/faults/fault.ts';
+import { createNemesis } from '../../../hammer/faults/nemesis.ts';
+import { openJournal } from '../../../hammer/journal.ts';
+import type { Product } from '../../../hammer/product.ts';
 
 describe('a hammer fault', () => {
   it('that fails does not count, and runs again', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { faultCase, missingInRun } from '../../../hammer/checks/coverage.js';
-import { LANES } from '../../../hammer/faults/faults.js';
-import { CAUSES, runUntilCovered } from '../../../hammer/overtime.js';
+import { faultCase, missingInRun } from '../../../hammer/checks/coverage.ts';
+import { LANES } from '../../../hammer/faults/faults.ts';
+import { CAUSES, runUntilCovered } from '../../../hammer/overtime.ts';
 
 const FAULTS = Object.values(LANES).flatMap((lane) => lane.map(({ name }) => name));
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { ClientOrder } from '../../../hammer/clients.js';
-import { holdBack } from '../../../hammer/pace.js';
+import type { ClientOrder } from '../../../hammer/clients.ts';
+import { holdBack } from '../../../hammer/pace.ts';
 
 const OPEN = { planned: {} } as ClientOrder;
 const ENDED = { planned: {}, final: { status: 201 } } as ClientOrder;

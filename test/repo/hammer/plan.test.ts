@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { planOrders, TENANTS } from '../../../hammer/plan.js';
+import { planOrders, TENANTS } from '../../../hammer/plan.ts';
 
 describe('the plan of a hammer run', () => {
   const plan = planOrders('a seed', 2_000, 5);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import type { Clients } from '../../../hammer/clients.js';
-import { replayAll } from '../../../hammer/recovery.js';
+import type { Clients } from '../../../hammer/clients.ts';
+import { replayAll } from '../../../hammer/recovery.ts';
 
 describe("the hammer's replay of every key", () => {
   it('lets refunds end although an order has used up its time', async () => {

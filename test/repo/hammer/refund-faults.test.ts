@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { FaultContext } from '../../../hammer/faults/fault.js';
-import { REFUND_FAULTS } from '../../../hammer/faults/refund-faults.js';
+import type { FaultContext } from '../../../hammer/faults/fault.ts';
+import { REFUND_FAULTS } from '../../../hammer/faults/refund-faults.ts';
 
 const CONFIRMED = {
   planned: { isPlain: true, body: { amount: 900 } },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Invoke, RefundDocument } from '../../../hammer/journal.js';
+import type { Invoke, RefundDocument } from '../../../hammer/journal.ts';
 import {
   CANCELLED,
   cleanRun,
@@ -9,8 +9,8 @@ import {
   refund,
   release,
   remove,
-} from './clean-run.js';
-import type { Run } from './clean-run.js';
+} from './clean-run.ts';
+import type { Run } from './clean-run.ts';
 
 const FIRST = `REF-${'1'.repeat(32)}`;
 const SECOND = `REF-${'2'.repeat(32)}`;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { changesOf, ledgerOf, openPaymentsOf } from '../../../hammer/stripe-records.js';
-import type { IntentRecord, RefundRecord } from '../../../hammer/stripe-records.js';
+import { changesOf, ledgerOf, openPaymentsOf } from '../../../hammer/stripe-records.ts';
+import type { IntentRecord, RefundRecord } from '../../../hammer/stripe-records.ts';
 import {
   CANCELLED,
   changeDocument,
@@ -8,7 +8,7 @@ import {
   CONFIRMED,
   findingsOf,
   SOLD_OUT,
-} from './clean-run.js';
+} from './clean-run.ts';
 
 interface Account {
   readonly intents: IntentRecord[];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { ReceivedEvent } from '../../../hammer/journal.js';
-import { cleanRun, CONFIRMED, event, findingsOf, remove } from './clean-run.js';
+import type { ReceivedEvent } from '../../../hammer/journal.ts';
+import { cleanRun, CONFIRMED, event, findingsOf, remove } from './clean-run.ts';
 
 const delivered = event(CONFIRMED, 'order.confirmed');
 

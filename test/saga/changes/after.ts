@@ -1,7 +1,7 @@
 /** The same saga after the four recipes of docs/library.md. */
-import { defineSaga, repairWorkflow, sagaWorkflow } from '../../../src/saga/workflow/index.js';
-import { approval, booking, NAMES } from './common.js';
-import type { Activities } from './common.js';
+import { defineSaga, repairWorkflow, sagaWorkflow } from '../../../src/saga/workflow/index.ts';
+import { approval, booking, NAMES } from './common.ts';
+import type { Activities } from './common.ts';
 
 const retired = { ...booking, when: () => false };
 

@@ -1,7 +1,7 @@
 /** A user's saga before its changes. */
-import { defineSaga, repairWorkflow, sagaWorkflow } from '../../../src/saga/workflow/index.js';
-import { approval, booking, NAMES } from './common.js';
-import type { Activities } from './common.js';
+import { defineSaga, repairWorkflow, sagaWorkflow } from '../../../src/saga/workflow/index.ts';
+import { approval, booking, NAMES } from './common.ts';
+import type { Activities } from './common.ts';
 
 export const saga = defineSaga<object, Activities>()({
   ...NAMES,

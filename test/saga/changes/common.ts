@@ -1,4 +1,4 @@
-import type { Pending } from '../../../src/saga/model/index.js';
+import type { Pending } from '../../../src/saga/model/index.ts';
 
 export interface Activities {
   book(input: { key: string }): Promise<unknown>;

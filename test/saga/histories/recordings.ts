@@ -1,12 +1,12 @@
 /** What `test/workflows/histories/record.ts` records of the library: the kinds of steps that an order does not have. */
 import { once } from 'node:events';
 import type { WorkflowHandle } from '@temporalio/client';
-import { repairWorkflowId } from '../../../src/saga/common/index.js';
-import { gate, soldOut } from '../../support/tour-rig.js';
-import type { TourRig } from '../../support/tour-rig.js';
-import { independentTourSaga } from '../../support/tour-workflows.js';
-import { reject } from '../../support/trip-rig.js';
-import { until } from '../../support/until.js';
+import { repairWorkflowId } from '../../../src/saga/common/index.ts';
+import { gate, soldOut } from '../../support/tour-rig.ts';
+import type { TourRig } from '../../support/tour-rig.ts';
+import { independentTourSaga } from '../../support/tour-workflows.ts';
+import { reject } from '../../support/trip-rig.ts';
+import { until } from '../../support/until.ts';
 
 export const TOUR_HISTORIES = new URL('./', import.meta.url);
 

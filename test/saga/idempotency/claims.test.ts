@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { fingerprint } from '../../../src/saga/client/start/fingerprint.js';
-import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.js';
-import type { KeyedRequest, Records, RowWrites } from '../../../src/saga/postgres/records.js';
-import { createRecords } from '../../../src/saga/postgres/records.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { fingerprint } from '../../../src/saga/client/start/fingerprint.ts';
+import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.ts';
+import type { KeyedRequest, Records, RowWrites } from '../../../src/saga/postgres/records.ts';
+import { createRecords } from '../../../src/saga/postgres/records.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 
 function requestFor(key: string, body: unknown = {}, tenant = 'tenant-a'): KeyedRequest {
   const scope = 'POST:/things';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ServiceError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { EngineUnavailable } from '../../../src/saga/client/index.js';
-import { callEngine } from '../../../src/saga/client/temporal/calls.js';
+import { EngineUnavailable } from '../../../src/saga/client/index.ts';
+import { callEngine } from '../../../src/saga/client/temporal/calls.ts';
 
 const CLIENT = {
   connection: { withDeadline: (_deadline: number, call: () => unknown) => call() },

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { StartResult } from '../../../src/saga/client/start/idempotent-start.js';
-import { createStartAttempt } from '../../../src/saga/client/start/idempotent-start.js';
-import type { Memo } from '../../../src/saga/client/temporal/runs.js';
-import type { KeyedRequest } from '../../../src/saga/postgres/records.js';
-import { Crashed, StartWorld } from './start-world.js';
-import type { Step } from './start-world.js';
+import type { StartResult } from '../../../src/saga/client/start/idempotent-start.ts';
+import { createStartAttempt } from '../../../src/saga/client/start/idempotent-start.ts';
+import type { Memo } from '../../../src/saga/client/temporal/runs.ts';
+import type { KeyedRequest } from '../../../src/saga/postgres/records.ts';
+import { Crashed, StartWorld } from './start-world.ts';
+import type { Step } from './start-world.ts';
 
 /** Each run has up to six requests. The two faulty implementations below fail within the first ten runs. */
 const RUNS = 1_000;

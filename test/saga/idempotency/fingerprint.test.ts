@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
-import { parseJson } from '../../../src/platform/http/parse-json.js';
+import { parseJson } from '../../../src/platform/http/parse-json.ts';
 import vectors from '../../support/corpus/fingerprints.json' with { type: 'json' };
-import { fingerprint } from '../../../src/saga/client/start/fingerprint.js';
+import { fingerprint } from '../../../src/saga/client/start/fingerprint.ts';
 
 const of = (body: unknown): string =>
   fingerprint({ method: 'POST', route: '/orders', query: {}, body });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.js';
+import { digestOf, workflowIdFor } from '../../../src/saga/internal/index.ts';
 
 describe('keys', () => {
   it('have a digest and a workflow ID that never change', () => {

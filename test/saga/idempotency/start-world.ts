@@ -1,9 +1,9 @@
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { TypedSearchAttributes } from '@temporalio/common';
-import type { Operation } from '../../../src/saga/client/start/idempotent-start.js';
-import type { Memo } from '../../../src/saga/client/temporal/runs.js';
-import type { KeyedRequest, Records, RecordState } from '../../../src/saga/postgres/records.js';
+import type { Operation } from '../../../src/saga/client/start/idempotent-start.ts';
+import type { Memo } from '../../../src/saga/client/temporal/runs.ts';
+import type { KeyedRequest, Records, RecordState } from '../../../src/saga/postgres/records.ts';
 
 /** The process that handled a request has died, so the client gets no response. */
 export class Crashed extends Error {}

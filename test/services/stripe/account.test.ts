@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { ApiError } from '../../support/fake-stripe/account.js';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe, FakeStripeOptions } from '../../support/fake-stripe/server.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
-import { alertCount, backUp, definite, newOrder, startStripeService } from './service.js';
-import type { StripeService } from './service.js';
+import { ApiError } from '../../support/fake-stripe/account.ts';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe, FakeStripeOptions } from '../../support/fake-stripe/server.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
+import { alertCount, backUp, definite, newOrder, startStripeService } from './service.ts';
+import type { StripeService } from './service.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { mock } from 'node:test';
-import { startServer } from '../../support/local-server.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
+import { startServer } from '../../support/local-server.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
 import {
   alertCount,
   backUp,
@@ -15,8 +15,8 @@ import {
   startOnFakeStripe,
   startStripeService,
   TOKEN,
-} from './service.js';
-import type { StripeService } from './service.js';
+} from './service.ts';
+import type { StripeService } from './service.ts';
 
 const NEEDS_ACTION = { paymentMethod: 'pm_card_authenticationRequired' };
 const REFUNDED = { ...PAID, refunded: 1000 };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { CURRENCIES } from '../../../src/domain/currencies.js';
-import { Rejected } from '../../../src/services/payment/adapter/provider.js';
-import { fromStripeAmount, toStripeAmount } from '../../../src/services/payment/stripe/amounts.js';
+import { CURRENCIES } from '../../../src/domain/currencies.ts';
+import { Rejected } from '../../../src/services/payment/adapter/provider.ts';
+import { fromStripeAmount, toStripeAmount } from '../../../src/services/payment/stripe/amounts.ts';
 
 describe("Stripe's amounts", () => {
   it('converts the currencies whose units differ from ISO 4217', () => {

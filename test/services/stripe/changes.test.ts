@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { ApiError } from '../../support/fake-stripe/account.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { readChanges } from '../../../src/services/payment/adapter/change-rows.js';
+import { ApiError } from '../../support/fake-stripe/account.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { readChanges } from '../../../src/services/payment/adapter/change-rows.ts';
 import type {
   ChangePage,
   ChargeMoney,
   TotalsPage,
-} from '../../../src/services/payment/payments.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { alertCount, backUp, newOrder, startOnFakeStripe } from './service.js';
-import type { StripeService } from './service.js';
+} from '../../../src/services/payment/payments.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { alertCount, backUp, newOrder, startOnFakeStripe } from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('the capability "changes" in Stripe mode', () => {
   let database: TestDatabase;

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { newestPaymentIds } from '../../../src/services/payment/adapter/payment-rows.js';
-import { takeTurn } from '../../../src/services/payment/adapter/schedule.js';
-import type { ChangePage, ChargeMoney } from '../../../src/services/payment/payments.js';
-import { PAUSED } from '../../support/fake-stripe/account.js';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { withOwnClock } from '../../support/postgres-clock.js';
-import type { ClockedPool } from '../../support/postgres-clock.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
-import { newOrder, startStripeService } from './service.js';
-import type { StripeService } from './service.js';
+import { newestPaymentIds } from '../../../src/services/payment/adapter/payment-rows.ts';
+import { takeTurn } from '../../../src/services/payment/adapter/schedule.ts';
+import type { ChangePage, ChargeMoney } from '../../../src/services/payment/payments.ts';
+import { PAUSED } from '../../support/fake-stripe/account.ts';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { withOwnClock } from '../../support/postgres-clock.ts';
+import type { ClockedPool } from '../../support/postgres-clock.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
+import { newOrder, startStripeService } from './service.ts';
+import type { StripeService } from './service.ts';
 
 const MINUTE_MS = 60_000;
 

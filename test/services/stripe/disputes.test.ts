@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import type { DisputeStatus } from '../../support/fake-stripe/disputes.js';
-import { newOrder, startOnFakeStripe } from './service.js';
-import type { StripeService } from './service.js';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import type { DisputeStatus } from '../../support/fake-stripe/disputes.ts';
+import { newOrder, startOnFakeStripe } from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('the disputes of a payment of 1000', () => {
   let stripe: FakeStripe;

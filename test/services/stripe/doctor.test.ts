@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { PAUSED } from '../../support/fake-stripe/account.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { findDeployment } from '../../../src/cli/deployment.js';
-import { paymentChecks } from '../../../src/cli/doctor/payment-checks.js';
-import { USES } from '../../../src/cli/used-settings.js';
-import { newOrder, startOnFakeStripe, TOKEN } from './service.js';
-import type { StripeService } from './service.js';
+import { PAUSED } from '../../support/fake-stripe/account.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { findDeployment } from '../../../src/cli/deployment.ts';
+import { paymentChecks } from '../../../src/cli/doctor/payment-checks.ts';
+import { USES } from '../../../src/cli/used-settings.ts';
+import { newOrder, startOnFakeStripe, TOKEN } from './service.ts';
+import type { StripeService } from './service.ts';
 
 async function findingsAt(url: string): Promise<string> {
   const env = { PAYMENT_URL: url, ORDER_SAGA_URL: url, PAYMENT_TOKEN: TOKEN };

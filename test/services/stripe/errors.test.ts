@@ -1,10 +1,10 @@
 /** Each error reaches the real SDK over HTTP with a `Request-Id`, because the SDK rewrites its message. */
 import assert from 'node:assert/strict';
-import { ApiError, PAUSED } from '../../support/fake-stripe/account.js';
-import { KEY_REUSED } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { alertCount, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.js';
-import type { Response, StripeService } from './service.js';
+import { ApiError, PAUSED } from '../../support/fake-stripe/account.ts';
+import { KEY_REUSED } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { alertCount, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.ts';
+import type { Response, StripeService } from './service.ts';
 
 const ACCOUNT_FAULTS = [PAUSED, new ApiError(400, 'This account cannot currently make charges.')];
 

@@ -1,16 +1,16 @@
 /** Judges the service by the fake's own records, while calls to Stripe and to Postgres fail. */
 import assert from 'node:assert/strict';
 import type pg from 'pg';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { SEED } from '../../support/seed.js';
-import { brokenClauses } from './conformance.js';
-import { FAULTS } from '../../support/fake-stripe/faults.js';
-import type { Fault, Operation } from '../../support/fake-stripe/faults.js';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { definite, newOrder, startStripeService, TOKEN } from './service.js';
-import type { Response, StripeService } from './service.js';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { SEED } from '../../support/seed.ts';
+import { brokenClauses } from './conformance.ts';
+import { FAULTS } from '../../support/fake-stripe/faults.ts';
+import type { Fault, Operation } from '../../support/fake-stripe/faults.ts';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { definite, newOrder, startStripeService, TOKEN } from './service.ts';
+import type { Response, StripeService } from './service.ts';
 
 type Call = (service: StripeService, orderId: string) => Promise<Response>;
 type Money = ReturnType<FakeStripe['moneyOf']>;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { ApiError, missing } from '../../support/fake-stripe/account.js';
-import { metricsText } from '../../../src/platform/metrics/registry.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
-import { alertCount, newOrder, startStripeService } from './service.js';
-import type { StripeService } from './service.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { ApiError, missing } from '../../support/fake-stripe/account.ts';
+import { metricsText } from '../../../src/platform/metrics/registry.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
+import { alertCount, newOrder, startStripeService } from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('a payment that differs from its record', () => {
   let database: TestDatabase;

@@ -5,14 +5,14 @@ import {
   InvalidRequest,
   Limited,
   Unreadable,
-} from '../../../src/services/payment/adapter/provider-errors.js';
+} from '../../../src/services/payment/adapter/provider-errors.ts';
 import {
   AccountFault,
   KeySpent,
   Rejected,
-} from '../../../src/services/payment/adapter/provider.js';
-import type { Provider } from '../../../src/services/payment/adapter/provider.js';
-import { withOutageDetection } from '../../../src/services/payment/stripe/outages.js';
+} from '../../../src/services/payment/adapter/provider.ts';
+import type { Provider } from '../../../src/services/payment/adapter/provider.ts';
+import { withOutageDetection } from '../../../src/services/payment/stripe/outages.ts';
 
 const PAYING = ['confirm', 'capture'] as const;
 const OTHERS = [

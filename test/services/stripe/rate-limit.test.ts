@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { ApiError, PAUSED } from '../../support/fake-stripe/account.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { until } from '../../support/until.js';
-import { newOrder, NOTHING, PAID, startOnFakeStripe, TOKEN, TOTALS_PATH } from './service.js';
-import type { StripeService } from './service.js';
+import { ApiError, PAUSED } from '../../support/fake-stripe/account.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { until } from '../../support/until.ts';
+import { newOrder, NOTHING, PAID, startOnFakeStripe, TOKEN, TOTALS_PATH } from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('the payment service at Stripe’s rate limit', () => {
   let stripe: FakeStripe;

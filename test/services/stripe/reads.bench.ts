@@ -1,11 +1,11 @@
 /** Measures the reads at Stripe for docs/performance.md. It takes about three minutes. */
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { takeTurn } from '../../../src/services/payment/adapter/schedule.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { newOrder, startStripeService } from './service.js';
-import type { StripeService } from './service.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { takeTurn } from '../../../src/services/payment/adapter/schedule.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { newOrder, startStripeService } from './service.ts';
+import type { StripeService } from './service.ts';
 
 const DAY_SECONDS = 86_400;
 

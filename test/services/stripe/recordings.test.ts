@@ -15,10 +15,10 @@
  * - Restricted keys, and account faults other than 401 and 403.
  */
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
 import {
   alertCount,
   backUp,
@@ -27,8 +27,8 @@ import {
   NOTHING,
   PAID,
   startStripeService,
-} from './service.js';
-import type { StripeService } from './service.js';
+} from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('the payment service, with states from recorded Stripe traffic,', () => {
   let database: TestDatabase;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { encodeReturnUrl } from '../../../src/services/payment/stripe/return-url.js';
+import { encodeReturnUrl } from '../../../src/services/payment/stripe/return-url.ts';
 
 describe('the return URL that Stripe gets', () => {
   for (const [given, sent = given] of [

@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type pg from 'pg';
 import { Value } from 'typebox/value';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripeOptions } from '../../support/fake-stripe/server.js';
-import { TotalsPageSchema } from '../../../src/domain/payment-contract.js';
-import { parseConfig } from '../../../src/platform/config.js';
-import { createLogger } from '../../../src/platform/logger.js';
-import { metricsText } from '../../../src/platform/metrics/registry.js';
-import { buildAdapterApp } from '../../../src/services/payment/adapter/app.js';
-import type { TotalsPage } from '../../../src/services/payment/payments.js';
-import { createStripeProvider } from '../../../src/services/payment/stripe/provider.js';
-import { createDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripeOptions } from '../../support/fake-stripe/server.ts';
+import { TotalsPageSchema } from '../../../src/domain/payment-contract.ts';
+import { parseConfig } from '../../../src/platform/config.ts';
+import { createLogger } from '../../../src/platform/logger.ts';
+import { metricsText } from '../../../src/platform/metrics/registry.ts';
+import { buildAdapterApp } from '../../../src/services/payment/adapter/app.ts';
+import type { TotalsPage } from '../../../src/services/payment/payments.ts';
+import { createStripeProvider } from '../../../src/services/payment/stripe/provider.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
 
 export const TOKEN = 'payment-token';
 

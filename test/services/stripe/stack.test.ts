@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import type { OrderDocument } from '../../../src/orders/documents.js';
-import { settlePayment } from '../../support/approval.js';
-import { ended } from '../../support/money.js';
-import { startStack } from '../../support/stack.js';
-import type { RunningStack, WireResponse } from '../../support/stack.js';
-import { until } from '../../support/until.js';
-import { ApiError, PAUSED } from '../../support/fake-stripe/account.js';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
+import type { OrderDocument } from '../../../src/orders/documents.ts';
+import { settlePayment } from '../../support/approval.ts';
+import { ended } from '../../support/money.ts';
+import { startStack } from '../../support/stack.ts';
+import type { RunningStack, WireResponse } from '../../support/stack.ts';
+import { until } from '../../support/until.ts';
+import { ApiError, PAUSED } from '../../support/fake-stripe/account.ts';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
 
 const SECRET = 'whsec_test';
 const ORDER = {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Stripe from 'stripe';
-import { ROOT } from '../../support/build.js';
+import { ROOT } from '../../support/build.ts';
 
 describe('Stripe.js', () => {
   for (const file of ['examples/storefront/public/payments.js', 'docs/storefront.md']) {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { FAULTS } from '../../support/fake-stripe/faults.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { backUp, definite, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.js';
-import type { StripeService } from './service.js';
+import { FAULTS } from '../../support/fake-stripe/faults.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { backUp, definite, newOrder, NOTHING, PAID, startOnFakeStripe } from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('a charge with a ConfirmationToken', () => {
   let database: TestDatabase;

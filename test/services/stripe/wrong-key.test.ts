@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { startFakeStripe } from '../../support/fake-stripe/server.js';
-import type { FakeStripe } from '../../support/fake-stripe/server.js';
-import type { ChangePage } from '../../../src/services/payment/payments.js';
-import { createDatabase } from '../../support/postgres.js';
-import type { TestDatabase } from '../../support/postgres.js';
-import { until } from '../../support/until.js';
-import { newOrder, startStripeService } from './service.js';
-import type { StripeService } from './service.js';
+import { startFakeStripe } from '../../support/fake-stripe/server.ts';
+import type { FakeStripe } from '../../support/fake-stripe/server.ts';
+import type { ChangePage } from '../../../src/services/payment/payments.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import type { TestDatabase } from '../../support/postgres.ts';
+import { until } from '../../support/until.ts';
+import { newOrder, startStripeService } from './service.ts';
+import type { StripeService } from './service.ts';
 
 describe('the poll of events, after an hour with another account’s key,', () => {
   let database: TestDatabase;

@@ -1,9 +1,9 @@
 /** The state of the fake Stripe account: PaymentIntents, refunds, disputes, and the money that moved. */
-import { createDisputes } from './disputes.js';
-import type { Dispute, DisputeStatus } from './disputes.js';
-import type { Subject } from './events.js';
-import { newId } from './ids.js';
-import { createMethods } from './methods.js';
+import { createDisputes } from './disputes.ts';
+import type { Dispute, DisputeStatus } from './disputes.ts';
+import type { Subject } from './events.ts';
+import { newId } from './ids.ts';
+import { createMethods } from './methods.ts';
 
 export type Params = Readonly<Record<string, string | undefined>>;
 

@@ -1,5 +1,5 @@
 /** The fake account's disputes. */
-import type { Subject } from './events.js';
+import type { Subject } from './events.ts';
 
 export type DisputeStatus =
   | 'warning_needs_response'

@@ -1,6 +1,6 @@
 /** The fake account's events: the list that the API serves, and their webhooks. */
 import { createHmac } from 'node:crypto';
-import { newId } from './ids.js';
+import { newId } from './ids.ts';
 
 export interface WebhookTarget {
   readonly url: string;

@@ -1,5 +1,5 @@
 /** What can go wrong with one request to the fake Stripe. */
-import { tokenBucket } from '../token-bucket.js';
+import { tokenBucket } from '../token-bucket.ts';
 
 export const READS = [
   'retrieve',

@@ -1,4 +1,4 @@
-import { newId } from './ids.js';
+import { newId } from './ids.ts';
 
 /** What confirming with a payment method leads to. A decline is named by its decline code. */
 export const METHODS: Readonly<Record<string, string>> = {

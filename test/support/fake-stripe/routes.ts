@@ -1,8 +1,8 @@
 /** The part of Stripe's API that the fake serves, with the parameters that each path accepts. */
-import { ApiError, missing } from './account.js';
-import type { Account, Intent, Params } from './account.js';
-import type { Event } from './events.js';
-import type { Operation } from './faults.js';
+import { ApiError, missing } from './account.ts';
+import type { Account, Intent, Params } from './account.ts';
+import type { Event } from './events.ts';
+import type { Operation } from './faults.ts';
 
 export interface Route {
   readonly operation: Operation;

@@ -48,15 +48,15 @@ import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError, createAccount } from './account.js';
-import type { Intent, Params, Refund } from './account.js';
-import { createEvents } from './events.js';
-import type { Subject } from './events.js';
-import { createFaults, READS } from './faults.js';
-import type { Fault, Operation, RandomFaults } from './faults.js';
-import { newId } from './ids.js';
-import { routeOf } from './routes.js';
-import type { Route } from './routes.js';
+import { ApiError, createAccount } from './account.ts';
+import type { Intent, Params, Refund } from './account.ts';
+import { createEvents } from './events.ts';
+import type { Subject } from './events.ts';
+import { createFaults, READS } from './faults.ts';
+import type { Fault, Operation, RandomFaults } from './faults.ts';
+import { newId } from './ids.ts';
+import { routeOf } from './routes.ts';
+import type { Route } from './routes.ts';
 
 export interface FakeStripeOptions {
   /** Whether its keys look like live ones. */

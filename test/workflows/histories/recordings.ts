@@ -1,11 +1,11 @@
-import type { Order } from '../../../src/domain/order.js';
-import type { Refund } from '../../../src/domain/refund.js';
-import type { ResolveTerms } from '../../../src/domain/resolve-terms.js';
-import type { SagaProgress } from '../../../src/saga/common/index.js';
-import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../../support/order-runs.js';
-import type { OrderHandle } from '../../support/order-runs.js';
-import { until } from '../../support/until.js';
-import type { Call, Operation, Scenario } from '../../support/world.js';
+import type { Order } from '../../../src/domain/order.ts';
+import type { Refund } from '../../../src/domain/refund.ts';
+import type { ResolveTerms } from '../../../src/domain/resolve-terms.ts';
+import type { SagaProgress } from '../../../src/saga/common/index.ts';
+import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../../support/order-runs.ts';
+import type { OrderHandle } from '../../support/order-runs.ts';
+import { until } from '../../support/until.ts';
+import type { Call, Operation, Scenario } from '../../support/world.ts';
 
 export interface Recording extends Scenario {
   /** The workflow type, if it is not `placeOrder`. */

@@ -1,11 +1,11 @@
 /** In a burst, thousands of sagas stand still only because they wait for a worker. Checking each would slow all of them. */
 import { randomInt } from 'node:crypto';
-import { WORKFLOW_NOTE } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/store.js';
-import type { StartOptions } from '../options.js';
-import { listedAsClosed } from '../temporal/closed.js';
-import { lookUp } from '../temporal/runs.js';
-import type { LookUp } from '../temporal/runs.js';
+import { WORKFLOW_NOTE } from '../../common/index.ts';
+import type { OpenSaga } from '../../postgres/store.ts';
+import type { StartOptions } from '../options.ts';
+import { listedAsClosed } from '../temporal/closed.ts';
+import { lookUp } from '../temporal/runs.ts';
+import type { LookUp } from '../temporal/runs.ts';
 
 /** Fewer sagas are checked one by one. */
 const MIN_BACKLOG = 20;

@@ -1,11 +1,11 @@
 /** Finds the workflows that have no row, as after a restore of Postgres. Visibility may list them in any order. */
 import type { Client } from '@temporalio/client';
-import { repairWorkflowId } from '../../common/index.js';
-import type { SagaRef } from '../../common/index.js';
-import type { SagaRuntime } from '../bound-saga.js';
-import { withinTimeLimit } from '../temporal/calls.js';
-import { grpcErrorOf } from '../temporal/errors.js';
-import { decodePayload } from '../temporal/history.js';
+import { repairWorkflowId } from '../../common/index.ts';
+import type { SagaRef } from '../../common/index.ts';
+import type { SagaRuntime } from '../bound-saga.ts';
+import { withinTimeLimit } from '../temporal/calls.ts';
+import { grpcErrorOf } from '../temporal/errors.ts';
+import { decodePayload } from '../temporal/history.ts';
 
 const PAGE_SIZE = 500;
 const PAGE_TIMEOUT_MS = 30_000;

@@ -12,12 +12,12 @@ import {
   needsOperator,
   persistentFieldOf,
   WORKFLOW_NOTE,
-} from '../../common/index.js';
-import type { RecordRef, SagaDefinition, SagaOutcome, SagaStatus } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/store.js';
-import { isIdle, isIdleOrBackingOff } from '../temporal/runs.js';
-import type { CompletedRun, LookUp, RunningRun } from '../temporal/runs.js';
-import { MAX_PATIENT_TASK_ATTEMPTS, MAX_TASK_ATTEMPTS } from './stuck-workflow.js';
+} from '../../common/index.ts';
+import type { RecordRef, SagaDefinition, SagaOutcome, SagaStatus } from '../../common/index.ts';
+import type { OpenSaga } from '../../postgres/store.ts';
+import { isIdle, isIdleOrBackingOff } from '../temporal/runs.ts';
+import type { CompletedRun, LookUp, RunningRun } from '../temporal/runs.ts';
+import { MAX_PATIENT_TASK_ATTEMPTS, MAX_TASK_ATTEMPTS } from './stuck-workflow.ts';
 
 /** Keeps an open saga going. Each optional fact costs a call, so it is undefined until an action has read it. */
 export interface Resuming<Input = unknown> {

@@ -1,16 +1,16 @@
 import pLimit from 'p-limit';
-import { waitDeadlineMs } from '../../common/index.js';
-import type { SagaRef } from '../../common/index.js';
-import { Overloaded } from '../../postgres/errors.js';
-import type { OpenSaga } from '../../postgres/store.js';
-import { isSaga, withAfterCommit } from '../bind.js';
-import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.js';
-import { isEngineUnavailable } from '../temporal/errors.js';
-import { withoutBacklog } from './backlog.js';
-import type { Check } from './backlog.js';
-import { restoreLostRows } from './lost-rows.js';
-import type { LostSaga } from './lost-rows.js';
-import { statusesToRelease } from './next-action.js';
+import { waitDeadlineMs } from '../../common/index.ts';
+import type { SagaRef } from '../../common/index.ts';
+import { Overloaded } from '../../postgres/errors.ts';
+import type { OpenSaga } from '../../postgres/store.ts';
+import { isSaga, withAfterCommit } from '../bind.ts';
+import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.ts';
+import { isEngineUnavailable } from '../temporal/errors.ts';
+import { withoutBacklog } from './backlog.ts';
+import type { Check } from './backlog.ts';
+import { restoreLostRows } from './lost-rows.ts';
+import type { LostSaga } from './lost-rows.ts';
+import { statusesToRelease } from './next-action.ts';
 
 /** A few seconds of work, so that a round ends before the next one is due. */
 const MAX_SAGAS = 500;

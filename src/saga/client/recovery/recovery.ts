@@ -6,21 +6,21 @@ import {
   needsOperator,
   persistentFieldOf,
   repairWorkflowId,
-} from '../../common/index.js';
-import type { SagaDefinition } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/store.js';
-import type { SagaOptions } from '../options.js';
-import type { Outcomes } from '../outcomes.js';
-import type { OutdatedCheck } from '../temporal/outdated-check.js';
-import { lookUp, replaceRun, startOrJoin, startWorkflow } from '../temporal/runs.js';
-import type { LookUp } from '../temporal/runs.js';
-import { cancel, terminate } from '../temporal/stop.js';
-import { workflowOptions } from '../temporal/workflow-options.js';
-import { nextAction } from './next-action.js';
-import type { Action, Repairing, Resuming } from './next-action.js';
-import { isStuck } from './stuck-workflow.js';
-import type { HistorySync } from './sync-from-history.js';
-import type { RunningSync } from './sync-running.js';
+} from '../../common/index.ts';
+import type { SagaDefinition } from '../../common/index.ts';
+import type { OpenSaga } from '../../postgres/store.ts';
+import type { SagaOptions } from '../options.ts';
+import type { Outcomes } from '../outcomes.ts';
+import type { OutdatedCheck } from '../temporal/outdated-check.ts';
+import { lookUp, replaceRun, startOrJoin, startWorkflow } from '../temporal/runs.ts';
+import type { LookUp } from '../temporal/runs.ts';
+import { cancel, terminate } from '../temporal/stop.ts';
+import { workflowOptions } from '../temporal/workflow-options.ts';
+import { nextAction } from './next-action.ts';
+import type { Action, Repairing, Resuming } from './next-action.ts';
+import { isStuck } from './stuck-workflow.ts';
+import type { HistorySync } from './sync-from-history.ts';
+import type { RunningSync } from './sync-running.ts';
 
 export type Recovered =
   | 'ended'

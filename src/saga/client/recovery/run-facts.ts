@@ -15,7 +15,7 @@ import {
   persistentFieldOf,
   RESOLVED_BY_OPERATOR,
   withAction,
-} from '../../common/index.js';
+} from '../../common/index.ts';
 import type {
   Intervention,
   OperatorAction,
@@ -23,9 +23,9 @@ import type {
   StateField,
   StepRecord,
   StepResult,
-} from '../../common/index.js';
-import { runEventsOf } from '../temporal/run-events.js';
-import type { Decode, Failure, RunEvent } from '../temporal/run-events.js';
+} from '../../common/index.ts';
+import { runEventsOf } from '../temporal/run-events.ts';
+import type { Decode, Failure, RunEvent } from '../temporal/run-events.ts';
 
 export interface RunFacts {
   readonly steps: readonly StepRecord[];

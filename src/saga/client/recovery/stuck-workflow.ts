@@ -1,9 +1,9 @@
 import type { Client } from '@temporalio/client';
-import { errorText, SAGA_FAILURES } from '../../common/index.js';
-import type { StepRecord } from '../../common/index.js';
-import { callEngine } from '../temporal/calls.js';
-import { decodePayload } from '../temporal/history.js';
-import type { RunningRun } from '../temporal/runs.js';
+import { errorText, SAGA_FAILURES } from '../../common/index.ts';
+import type { StepRecord } from '../../common/index.ts';
+import { callEngine } from '../temporal/calls.ts';
+import { decodePayload } from '../temporal/history.ts';
+import type { RunningRun } from '../temporal/runs.ts';
 
 /** After this many failed attempts at one workflow task, about 15 s, no worker can continue the workflow. */
 export const MAX_TASK_ATTEMPTS = 3;

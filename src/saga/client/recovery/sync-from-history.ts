@@ -1,16 +1,16 @@
 /** Brings a saga's row up to date with the histories of all its runs, which a restore of Postgres leaves behind. */
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { findStep, mergeSteps, pendingSteps, repairWorkflowId } from '../../common/index.js';
-import type { SagaDefinition, SagaInstance, StepRecord } from '../../common/index.js';
-import type { Report } from '../../postgres/derived-state.js';
-import type { Changed } from '../../postgres/step-writer.js';
-import type { SagaRow } from '../../postgres/table.js';
-import type { SagaOptions } from '../options.js';
-import { callEngine } from '../temporal/calls.js';
-import { grpcErrorOf } from '../temporal/errors.js';
-import { readRunFacts } from './run-facts.js';
-import type { RunFacts } from './run-facts.js';
+import { findStep, mergeSteps, pendingSteps, repairWorkflowId } from '../../common/index.ts';
+import type { SagaDefinition, SagaInstance, StepRecord } from '../../common/index.ts';
+import type { Report } from '../../postgres/derived-state.ts';
+import type { Changed } from '../../postgres/step-writer.ts';
+import type { SagaRow } from '../../postgres/table.ts';
+import type { SagaOptions } from '../options.ts';
+import { callEngine } from '../temporal/calls.ts';
+import { grpcErrorOf } from '../temporal/errors.ts';
+import { readRunFacts } from './run-facts.ts';
+import type { RunFacts } from './run-facts.ts';
 
 /** A few kB each. It covers the sagas that an outage leaves stuck, which the reconciler checks every minute. */
 const MAX_CACHED_RUNS = 5_000;

@@ -1,18 +1,18 @@
 /** Carries out what `nextAction` decides for a run that stays open. Only the reconciler and the wait checks do this. */
 import { isDeepStrictEqual } from 'node:util';
-import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.js';
-import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.js';
-import type { OpenSaga } from '../../postgres/store.js';
-import type { SagaOptions } from '../options.js';
-import type { OutdatedCheck } from '../temporal/outdated-check.js';
-import { lookUp } from '../temporal/runs.js';
-import type { RunningRun } from '../temporal/runs.js';
-import type { Signals } from '../temporal/signals.js';
-import { terminate } from '../temporal/stop.js';
-import { nextAction } from './next-action.js';
-import type { Releasing } from './next-action.js';
-import { NO_WORKFLOW_ERROR, workflowNoteOf } from './stuck-workflow.js';
-import type { HistorySync } from './sync-from-history.js';
+import { isSettled, isWaiting, persistentFieldOf, WORKFLOW_NOTE } from '../../common/index.ts';
+import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.ts';
+import type { OpenSaga } from '../../postgres/store.ts';
+import type { SagaOptions } from '../options.ts';
+import type { OutdatedCheck } from '../temporal/outdated-check.ts';
+import { lookUp } from '../temporal/runs.ts';
+import type { RunningRun } from '../temporal/runs.ts';
+import type { Signals } from '../temporal/signals.ts';
+import { terminate } from '../temporal/stop.ts';
+import { nextAction } from './next-action.ts';
+import type { Releasing } from './next-action.ts';
+import { NO_WORKFLOW_ERROR, workflowNoteOf } from './stuck-workflow.ts';
+import type { HistorySync } from './sync-from-history.ts';
 
 export type RunningSync = ReturnType<typeof createRunningSync>;
 

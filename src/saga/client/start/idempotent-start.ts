@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
-import type { SagaStatus } from '../../common/index.js';
-import { explainMissingTable } from '../../postgres/migrate.js';
+import type { SagaStatus } from '../../common/index.ts';
+import { explainMissingTable } from '../../postgres/migrate.ts';
 import type {
   Admit,
   KeyedRequest,
@@ -9,15 +9,15 @@ import type {
   RecordState,
   RowWrites,
   StoredResponse,
-} from '../../postgres/records.js';
-import { OTHER_SAGA } from '../../postgres/records.js';
-import type { OpenSaga } from '../../postgres/store.js';
-import type { Columns } from '../../postgres/table.js';
-import type { RequestKind, StartHooks, StartOptions } from '../options.js';
-import type { Recovered } from '../recovery/recovery.js';
-import { EngineUnavailable, isEngineUnavailable } from '../temporal/errors.js';
-import { lookUp, startWorkflow } from '../temporal/runs.js';
-import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from '../temporal/runs.js';
+} from '../../postgres/records.ts';
+import { OTHER_SAGA } from '../../postgres/records.ts';
+import type { OpenSaga } from '../../postgres/store.ts';
+import type { Columns } from '../../postgres/table.ts';
+import type { RequestKind, StartHooks, StartOptions } from '../options.ts';
+import type { Recovered } from '../recovery/recovery.ts';
+import { EngineUnavailable, isEngineUnavailable } from '../temporal/errors.ts';
+import { lookUp, startWorkflow } from '../temporal/runs.ts';
+import type { CompletedRun, Found, LookUp, Started, WorkflowStart } from '../temporal/runs.ts';
 
 export interface RowOptions {
   /** Values for the saga's row that stay out of the workflow. */

@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http';
-import type { SagaStatus } from '../../common/index.js';
+import type { SagaStatus } from '../../common/index.ts';
 
 const PROBLEMS = {
   'idempotency-key-missing': [400, 'Send an Idempotency-Key header.'],

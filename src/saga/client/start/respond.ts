@@ -2,18 +2,18 @@
  * Makes the response to a request with an idempotency key, for any server. `submit` and the Fastify plugin send what it
  * returns.
  */
-import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.js';
-import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
-import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
-import type { SagaRow } from '../../postgres/table.js';
-import type { StartOptions } from '../options.js';
-import { fingerprint } from './fingerprint.js';
-import type { FingerprintedRequest } from './fingerprint.js';
-import type { RowOptions, StartResult } from './idempotent-start.js';
-import { digestOf, workflowIdFor } from './key.js';
-import { readPreference } from './prefer.js';
-import type { StartProblem } from './problems.js';
-import type { UntilStored } from './waiting.js';
+import type { SagaDefinition, SagaRef, StepRecord } from '../../common/index.ts';
+import type { OutcomeFeed } from '../../postgres/outcome-feed.ts';
+import type { KeyedRequest, StoredResponse } from '../../postgres/records.ts';
+import type { SagaRow } from '../../postgres/table.ts';
+import type { StartOptions } from '../options.ts';
+import { fingerprint } from './fingerprint.ts';
+import type { FingerprintedRequest } from './fingerprint.ts';
+import type { RowOptions, StartResult } from './idempotent-start.ts';
+import { digestOf, workflowIdFor } from './key.ts';
+import { readPreference } from './prefer.ts';
+import type { StartProblem } from './problems.ts';
+import type { UntilStored } from './waiting.ts';
 
 /** A bound saga or plain workflow. */
 export interface Startable<Input> {

@@ -1,12 +1,12 @@
-import { InvalidItems, parseIdempotencyKey } from '../../common/index.js';
-import { Overloaded } from '../../postgres/errors.js';
-import { outcomeFeedOf } from '../../postgres/outcome-feed.js';
-import type { KeyedRequest, StoredResponse } from '../../postgres/records.js';
-import { defaultError, responseOfError } from './problems.js';
-import type { HttpError, StartProblem } from './problems.js';
-import { startAndRespond, isRepeated, keyedRequestOf } from './respond.js';
-import type { AnswerOptions, KeyOwner, Startable, WaitOptions } from './respond.js';
-import { createWaiting } from './waiting.js';
+import { InvalidItems, parseIdempotencyKey } from '../../common/index.ts';
+import { Overloaded } from '../../postgres/errors.ts';
+import { outcomeFeedOf } from '../../postgres/outcome-feed.ts';
+import type { KeyedRequest, StoredResponse } from '../../postgres/records.ts';
+import { defaultError, responseOfError } from './problems.ts';
+import type { HttpError, StartProblem } from './problems.ts';
+import { startAndRespond, isRepeated, keyedRequestOf } from './respond.ts';
+import type { AnswerOptions, KeyOwner, Startable, WaitOptions } from './respond.ts';
+import { createWaiting } from './waiting.ts';
 
 /** A request, or a message from a queue. A repeat must have the same method, route, query and body. */
 export interface Submission<Input = unknown> extends KeyOwner, WaitOptions, AnswerOptions<Input> {

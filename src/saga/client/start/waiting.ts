@@ -1,5 +1,5 @@
-import type { OutcomeFeed } from '../../postgres/outcome-feed.js';
-import type { Records, RequestRef, StoredResponse } from '../../postgres/records.js';
+import type { OutcomeFeed } from '../../postgres/outcome-feed.ts';
+import type { Records, RequestRef, StoredResponse } from '../../postgres/records.ts';
 
 /** The feed misses notices after a lost connection or a failover, so each request also polls its record. */
 const POLL_INTERVAL_MS = 1_000;

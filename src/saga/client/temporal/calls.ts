@@ -1,9 +1,9 @@
 /** Gives every call to Temporal a slot and a timeout. */
 import type { Client, ConnectionLike } from '@temporalio/client';
 import pLimit from 'p-limit';
-import { within } from '../../../util/within.js';
-import { Overloaded } from '../../postgres/errors.js';
-import { EngineUnavailable, isPastDeadline, isTransient, TemporalTimeout } from './errors.js';
+import { within } from '../../../util/within.ts';
+import { Overloaded } from '../../postgres/errors.ts';
+import { EngineUnavailable, isPastDeadline, isTransient, TemporalTimeout } from './errors.ts';
 
 interface GateLimits {
   /** Calls that may run at once. */

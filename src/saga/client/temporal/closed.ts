@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { callEngine } from './calls.js';
+import { callEngine } from './calls.ts';
 
 /** Keeps a query below 10 kB. */
 const IDS_PER_QUERY = 100;

@@ -1,8 +1,8 @@
 /** Reads workflow histories with the client's data converter. A payload that cannot be decoded is an error. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { Payload, SerializationContext } from '@temporalio/common';
-import { callEngine } from './calls.js';
-import { isUnknownToTemporal } from './errors.js';
+import { callEngine } from './calls.ts';
+import { isUnknownToTemporal } from './errors.ts';
 
 /**
  * The page size counts batches of events, of which one may hold a saga's whole input. A page must arrive within a

@@ -1,7 +1,7 @@
-import { isOutdatedInput } from '../../common/index.js';
-import type { SagaOptions } from '../options.js';
-import { inputOf } from './history.js';
-import type { RunningRun } from './runs.js';
+import { isOutdatedInput } from '../../common/index.ts';
+import type { SagaOptions } from '../options.ts';
+import { inputOf } from './history.ts';
+import type { RunningRun } from './runs.ts';
 
 /** Whether a run's input is of an earlier version. No worker can continue such a run, and it answers no query. */
 export type OutdatedCheck = (workflowId: string, run: RunningRun) => Promise<boolean>;

@@ -1,8 +1,8 @@
 /** Turns a run's history into the few kinds of event that say something about a saga. */
 import type { Client } from '@temporalio/client';
 import type { Payload } from '@temporalio/common';
-import { decodePayload, eventsOf, localActivityOf, timeOf } from './history.js';
-import type { HistoryEvent } from './history.js';
+import { decodePayload, eventsOf, localActivityOf, timeOf } from './history.ts';
+import type { HistoryEvent } from './history.ts';
 
 /** A payload is decoded only on demand, because a history also has those of the user's own activities and signals. */
 export type Decode = () => Promise<unknown>;

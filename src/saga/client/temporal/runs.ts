@@ -1,11 +1,11 @@
 /** Starts workflows, and looks up their runs. */
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, WorkflowExecutionDescription, WorkflowOptions } from '@temporalio/client';
-import { isReset } from '../../common/index.js';
-import type { RecordRef } from '../../common/index.js';
-import { callEngine } from './calls.js';
-import { EngineUnavailable } from './errors.js';
-import { hasLostActivity } from './lost-activity.js';
+import { isReset } from '../../common/index.ts';
+import type { RecordRef } from '../../common/index.ts';
+import { callEngine } from './calls.ts';
+import { EngineUnavailable } from './errors.ts';
+import { hasLostActivity } from './lost-activity.ts';
 
 /** This timeout is half of Temporal's default, so that a killed worker is noticed while the client still waits. */
 const WORKFLOW_TASK_TIMEOUT = '5s';

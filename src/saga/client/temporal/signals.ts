@@ -9,11 +9,11 @@ import {
   persistentFieldOf,
   repairWorkflowId,
   WAKE_SIGNAL,
-} from '../../common/index.js';
-import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.js';
-import type { SagaOptions } from '../options.js';
-import { callEngine } from './calls.js';
-import { lookUp } from './runs.js';
+} from '../../common/index.ts';
+import type { OperatorAction, SagaDefinition, SagaProgress, SagaRef } from '../../common/index.ts';
+import type { SagaOptions } from '../options.ts';
+import { callEngine } from './calls.ts';
+import { lookUp } from './runs.ts';
 
 export type Signals = ReturnType<typeof createSignals>;
 

@@ -1,6 +1,6 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { callEngine } from './calls.js';
+import { callEngine } from './calls.ts';
 
 /** Names the run, because a later one may have started since the look-up. @returns false if it has closed in the meantime. */
 export function terminate(client: Client, workflowId: string, runId: string): Promise<boolean> {

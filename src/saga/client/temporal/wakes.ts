@@ -1,7 +1,7 @@
 /** Sends wake signals, but not so many that they fill a history. Each one leads to a call, and adds about 12 events. */
 import type { Client } from '@temporalio/client';
-import { WAKE_SIGNAL } from '../../common/index.js';
-import { digestOf } from '../start/key.js';
+import { WAKE_SIGNAL } from '../../common/index.ts';
+import { digestOf } from '../start/key.ts';
 
 /** Room for a long saga's own steps and its wakes. Temporal warns of a history from 10,240 events. */
 const FREE_EVENTS = 2_000;

@@ -1,16 +1,16 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { Priority } from '@temporalio/common';
-import { allowsLocalSteps, flagsOf, partsOf, PRIORITIES } from '../../common/index.js';
+import { allowsLocalSteps, flagsOf, partsOf, PRIORITIES } from '../../common/index.ts';
 import type {
   RecordRef,
   SagaDefinition,
   SagaInstance,
   SagaStart,
   StepRecord,
-} from '../../common/index.js';
-import type { SagaOptions } from '../options.js';
-import { digestOf } from '../start/key.js';
-import type { WorkflowStart } from './runs.js';
+} from '../../common/index.ts';
+import type { SagaOptions } from '../options.ts';
+import { digestOf } from '../start/key.ts';
+import type { WorkflowStart } from './runs.ts';
 
 /** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
 const LOCAL_TASK_TIMEOUT = '15s';

@@ -2,19 +2,19 @@
  * Implements `Payments` over a `Provider`. It holds no lock and no transaction across a provider call, and continues if
  * its caller disconnects. After any error, a repeat of the call resumes where the last one ended.
  */
-import type { Payments } from '../payments.js';
-import { providerUnavailable } from '../problems.js';
-import { capture, charge, read } from './charges.js';
-import { compensate } from './compensation.js';
-import type { Context } from './context.js';
-import { reportFault } from './health.js';
-import { readEntries } from './ledger-entries.js';
-import { findOwner, totals } from './money.js';
-import { StaleRow } from './payment-rows.js';
-import { explainRead } from './provider-errors.js';
-import { createQueue } from './queue.js';
-import type { Recovery } from './recovery.js';
-import { refund } from './refunds.js';
+import type { Payments } from '../payments.ts';
+import { providerUnavailable } from '../problems.ts';
+import { capture, charge, read } from './charges.ts';
+import { compensate } from './compensation.ts';
+import type { Context } from './context.ts';
+import { reportFault } from './health.ts';
+import { readEntries } from './ledger-entries.ts';
+import { findOwner, totals } from './money.ts';
+import { StaleRow } from './payment-rows.ts';
+import { explainRead } from './provider-errors.ts';
+import { createQueue } from './queue.ts';
+import type { Recovery } from './recovery.ts';
+import { refund } from './refunds.ts';
 
 /** A row changes only a few times in its life. */
 const MAX_RESTARTS = 6;

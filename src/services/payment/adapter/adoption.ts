@@ -1,14 +1,14 @@
 /** Lists the provider's payments since the checkpoint, and adopts those without a row. */
-import { alert } from './alerts.js';
-import { noteChanges } from './change-rows.js';
-import type { Context } from './context.js';
-import { pagesOf } from './pages.js';
-import { adoptPayment, findPayments, StaleRow } from './payment-rows.js';
-import type { PaymentRow } from './payment-rows.js';
-import { unknownOutcome } from './provider-errors.js';
-import type { ProviderPayment } from './provider.js';
-import { keepTurn } from './schedule.js';
-import { observe } from './transitions.js';
+import { alert } from './alerts.ts';
+import { noteChanges } from './change-rows.ts';
+import type { Context } from './context.ts';
+import { pagesOf } from './pages.ts';
+import { adoptPayment, findPayments, StaleRow } from './payment-rows.ts';
+import type { PaymentRow } from './payment-rows.ts';
+import { unknownOutcome } from './provider-errors.ts';
+import type { ProviderPayment } from './provider.ts';
+import { keepTurn } from './schedule.ts';
+import { observe } from './transitions.ts';
 
 /** Covers payments that reach the provider's list late. */
 const OVERLAP_MS = 120_000;

@@ -1,11 +1,11 @@
-import type { HttpApp } from '../../../platform/http/app.js';
-import type { ServiceDeps } from '../../service-app.js';
-import { createPaymentApp } from '../routes.js';
-import { createAdapter } from './adapter.js';
-import { createFeed } from './feed.js';
-import { checkProvider } from './health.js';
-import type { Provider } from './provider.js';
-import { createRecovery } from './recovery.js';
+import type { HttpApp } from '../../../platform/http/app.ts';
+import type { ServiceDeps } from '../../service-app.ts';
+import { createPaymentApp } from '../routes.ts';
+import { createAdapter } from './adapter.ts';
+import { createFeed } from './feed.ts';
+import { checkProvider } from './health.ts';
+import type { Provider } from './provider.ts';
+import { createRecovery } from './recovery.ts';
 
 /** The payment service over a provider. The caller starts listening. */
 export function buildAdapterApp(deps: ServiceDeps, provider: Provider): HttpApp {

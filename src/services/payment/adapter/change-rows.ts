@@ -1,8 +1,8 @@
 /** The SQL for `provider_changes`. Its migration describes the columns, and has the triggers that add most rows. */
 import type pg from 'pg';
-import { inTransaction } from '../../../saga/postgres/index.js';
-import type { ChangePage, ChargeRef } from '../payments.js';
-import { CLOCK_MICROSECONDS } from '../view-version.js';
+import { inTransaction } from '../../../saga/postgres/index.ts';
+import type { ChangePage, ChargeRef } from '../payments.ts';
+import { CLOCK_MICROSECONDS } from '../view-version.ts';
 
 const PAGE_SIZE = 100;
 

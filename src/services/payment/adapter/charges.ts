@@ -1,20 +1,20 @@
 /** Charges, holds and captures. The row is committed before the create, and the payment's id before the confirm. */
-import { Problem } from '../../../platform/http/problem.js';
-import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.js';
-import { PAYMENT_PROBLEMS } from '../problems.js';
-import type { Context } from './context.js';
-import { reportIfInvalid } from './health.js';
-import { readMoney, syncDispute } from './money.js';
-import { findPayment, isCreated, markPending, openPayment } from './payment-rows.js';
-import { savePayment, StaleRow } from './payment-rows.js';
-import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { isOldFault, unknownOutcome } from './provider-errors.js';
-import { KeySpent, Rejected } from './provider.js';
-import type { NewPayment } from './provider.js';
-import type { Recovery } from './recovery.js';
-import { currentPayment, syncRefunds, toRefund } from './refunds.js';
-import * as transitions from './transitions.js';
-import type { Observed } from './transitions.js';
+import { Problem } from '../../../platform/http/problem.ts';
+import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.ts';
+import { PAYMENT_PROBLEMS } from '../problems.ts';
+import type { Context } from './context.ts';
+import { reportIfInvalid } from './health.ts';
+import { readMoney, syncDispute } from './money.ts';
+import { findPayment, isCreated, markPending, openPayment } from './payment-rows.ts';
+import { savePayment, StaleRow } from './payment-rows.ts';
+import type { CreatedRow, PaymentRow } from './payment-rows.ts';
+import { isOldFault, unknownOutcome } from './provider-errors.ts';
+import { KeySpent, Rejected } from './provider.ts';
+import type { NewPayment } from './provider.ts';
+import type { Recovery } from './recovery.ts';
+import { currentPayment, syncRefunds, toRefund } from './refunds.ts';
+import * as transitions from './transitions.ts';
+import type { Observed } from './transitions.ts';
 
 export async function charge(
   context: Context,

@@ -1,17 +1,17 @@
 /** Cancels, refunds or blocks a charge. `is_compensated` is committed before the provider is called. */
-import { Problem } from '../../../platform/http/problem.js';
-import type { ChargeRef, Payments } from '../payments.js';
-import { disputeAdvice, PAYMENT_PROBLEMS, providerUnavailable } from '../problems.js';
-import type { Context } from './context.js';
-import { isCreated, markCompensated, savePayment, StaleRow } from './payment-rows.js';
-import type { CreatedRow } from './payment-rows.js';
-import { isStored, unknownOutcome } from './provider-errors.js';
-import { Rejected } from './provider.js';
-import type { Recovery } from './recovery.js';
-import { compensationRefundKey, refundsOf, totalOf } from './refund-rows.js';
-import type { RefundRow } from './refund-rows.js';
-import { sendRefund, syncRefunds } from './refunds.js';
-import { cancel, isUnsettled, useNextKey } from './transitions.js';
+import { Problem } from '../../../platform/http/problem.ts';
+import type { ChargeRef, Payments } from '../payments.ts';
+import { disputeAdvice, PAYMENT_PROBLEMS, providerUnavailable } from '../problems.ts';
+import type { Context } from './context.ts';
+import { isCreated, markCompensated, savePayment, StaleRow } from './payment-rows.ts';
+import type { CreatedRow } from './payment-rows.ts';
+import { isStored, unknownOutcome } from './provider-errors.ts';
+import { Rejected } from './provider.ts';
+import type { Recovery } from './recovery.ts';
+import { compensationRefundKey, refundsOf, totalOf } from './refund-rows.ts';
+import type { RefundRow } from './refund-rows.ts';
+import { sendRefund, syncRefunds } from './refunds.ts';
+import { cancel, isUnsettled, useNextKey } from './transitions.ts';
 
 export async function compensate(
   context: Context,

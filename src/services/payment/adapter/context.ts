@@ -1,6 +1,6 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import type { Provider } from './provider.js';
+import type { Provider } from './provider.ts';
 
 /** What only a bundled provider declares. */
 export interface ProviderTraits {

@@ -2,15 +2,15 @@
  * The feed of changes. Its reader drives a poll of the provider's events, which only puts their charges into the feed.
  * The read of each charge then asks the provider, so the order and the content of events do not matter.
  */
-import { within } from '../../../util/within.js';
-import type { ChangePage } from '../payments.js';
-import { noteChanges, readChanges } from './change-rows.js';
-import type { Context } from './context.js';
-import { pagesOf } from './pages.js';
-import { findByPaymentIds } from './payment-rows.js';
-import type { ProviderEvent } from './provider.js';
-import { keepTurn, takeTurn } from './schedule.js';
-import { isUnsettled } from './transitions.js';
+import { within } from '../../../util/within.ts';
+import type { ChangePage } from '../payments.ts';
+import { noteChanges, readChanges } from './change-rows.ts';
+import type { Context } from './context.ts';
+import { pagesOf } from './pages.ts';
+import { findByPaymentIds } from './payment-rows.ts';
+import type { ProviderEvent } from './provider.ts';
+import { keepTurn, takeTurn } from './schedule.ts';
+import { isUnsettled } from './transitions.ts';
 
 /** Covers events that reach the provider's list late. */
 const OVERLAP_SECONDS = 300;

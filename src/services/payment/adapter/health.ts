@@ -1,10 +1,10 @@
 /** Faults of the shop's own account or set-up at the provider, and the report at `GET /provider`. */
-import { providerUnavailable } from '../problems.js';
-import { alert } from './alerts.js';
-import type { Context } from './context.js';
-import { InvalidRequest } from './provider-errors.js';
-import { AccountFault } from './provider.js';
-import type { Finding } from './provider.js';
+import { providerUnavailable } from '../problems.ts';
+import { alert } from './alerts.ts';
+import type { Context } from './context.ts';
+import { InvalidRequest } from './provider-errors.ts';
+import { AccountFault } from './provider.ts';
+import type { Finding } from './provider.ts';
 
 /** The provider's explanation may quote a customer's input. */
 const MAX_EXPLANATION_LENGTH = 1_000;

@@ -1,8 +1,8 @@
 /** `order-saga/payment-adapter`: the payment service for a provider of your own. */
-import type { Provider } from './provider.js';
-import { runAdapterService } from './service.js';
+import type { Provider } from './provider.ts';
+import { runAdapterService } from './service.ts';
 
-export * from './provider.js';
+export * from './provider.ts';
 
 /**
  * Runs the payment service as this process, until SIGINT or SIGTERM. It reads the same variables as

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { LedgerEntry } from '../payments.js';
+import type { LedgerEntry } from '../payments.ts';
 
 /** This many entries take about 20 MB. */
 const MAX_ENTRIES = 100_000;

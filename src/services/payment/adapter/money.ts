@@ -1,17 +1,17 @@
 /** What the provider has taken, refunded and withdrawn: for one charge, and for a period. */
 import type pg from 'pg';
-import { rulesOutRefunds } from '../../../domain/dispute.js';
-import { inTransaction } from '../../../saga/postgres/index.js';
-import type { Period } from '../../../util/moment.js';
-import type { ChargeMoney, ChargeRef, ListedRefund, TotalsPage } from '../payments.js';
-import { nextVersion } from '../view-version.js';
-import type { Context } from './context.js';
-import { findByPaymentIds, StaleRow } from './payment-rows.js';
-import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { unknownOutcome } from './provider-errors.js';
-import type { Dispute } from './provider.js';
-import { refundsOf } from './refund-rows.js';
-import type { RefundRow } from './refund-rows.js';
+import { rulesOutRefunds } from '../../../domain/dispute.ts';
+import { inTransaction } from '../../../saga/postgres/index.ts';
+import type { Period } from '../../../util/moment.ts';
+import type { ChargeMoney, ChargeRef, ListedRefund, TotalsPage } from '../payments.ts';
+import { nextVersion } from '../view-version.ts';
+import type { Context } from './context.ts';
+import { findByPaymentIds, StaleRow } from './payment-rows.ts';
+import type { CreatedRow, PaymentRow } from './payment-rows.ts';
+import { unknownOutcome } from './provider-errors.ts';
+import type { Dispute } from './provider.ts';
+import { refundsOf } from './refund-rows.ts';
+import type { RefundRow } from './refund-rows.ts';
 
 /** Reads and stores a paid payment's dispute. If disputes cannot be read, the stored one stays. */
 export async function syncDispute(

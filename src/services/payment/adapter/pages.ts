@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unknownOutcome } from './provider-errors.js';
+import { unknownOutcome } from './provider-errors.ts';
 
 /** The pause allows at most 10 pages a second. Stripe allows 25 calls per endpoint. */
 const PAUSE_MS = 100;

@@ -1,11 +1,11 @@
 /** The SQL for `provider_payments`. Its migration describes the columns. */
 import { createHash } from 'node:crypto';
 import type pg from 'pg';
-import { Problem } from '../../../platform/http/problem.js';
-import { KEY_REUSED } from '../../compensate.js';
-import { SERVICE_PROBLEMS } from '../../problems.js';
-import type { ChargeRef } from '../payments.js';
-import type { Dispute, NewPayment, ProviderPayment } from './provider.js';
+import { Problem } from '../../../platform/http/problem.ts';
+import { KEY_REUSED } from '../../compensate.ts';
+import { SERVICE_PROBLEMS } from '../../problems.ts';
+import type { ChargeRef } from '../payments.ts';
+import type { Dispute, NewPayment, ProviderPayment } from './provider.ts';
 
 export interface PaymentRow extends ChargeRef {
   /** 0 if the compensation came first. */

@@ -1,8 +1,8 @@
-import type { PartialCapture } from '../../../domain/partial-capture.js';
-import { Problem } from '../../../platform/http/problem.js';
-import type { ProblemOptions } from '../../../platform/http/problem.js';
-import { providerLimited, providerUnavailable } from '../problems.js';
-import { AccountFault, KeySpent, Rejected } from './provider.js';
+import type { PartialCapture } from '../../../domain/partial-capture.ts';
+import { Problem } from '../../../platform/http/problem.ts';
+import type { ProblemOptions } from '../../../platform/http/problem.ts';
+import { providerLimited, providerUnavailable } from '../problems.ts';
+import { AccountFault, KeySpent, Rejected } from './provider.ts';
 
 /** The provider rejected the request itself, and no bank declined it. The shop's set-up may be the cause. */
 export class InvalidRequest extends Rejected {

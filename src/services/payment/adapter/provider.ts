@@ -1,6 +1,6 @@
 /** What the adapter needs of a payment provider. Amounts are in minor units by ISO 4217, currencies in upper case. */
-import type { NextAction } from '../../../domain/payment.js';
-import type { Period } from '../../../util/moment.js';
+import type { NextAction } from '../../../domain/payment.ts';
+import type { Period } from '../../../util/moment.ts';
 
 export type { NextAction, Period };
 

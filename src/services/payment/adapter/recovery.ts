@@ -3,14 +3,14 @@
  * payments at the start, when a row that this process knows is gone, before a compensation reports that nothing was
  * charged, and on a schedule.
  */
-import { keepDoing } from '../../../util/keep-doing.js';
-import { within } from '../../../util/within.js';
-import { providerUnavailable } from '../problems.js';
-import { createAdoption } from './adoption.js';
-import type { Context } from './context.js';
-import { hasPayment, newestPaymentIds } from './payment-rows.js';
-import { createQueue } from './queue.js';
-import { takeTurn } from './schedule.js';
+import { keepDoing } from '../../../util/keep-doing.ts';
+import { within } from '../../../util/within.ts';
+import { providerUnavailable } from '../problems.ts';
+import { createAdoption } from './adoption.ts';
+import type { Context } from './context.ts';
+import { hasPayment, newestPaymentIds } from './payment-rows.ts';
+import { createQueue } from './queue.ts';
+import { takeTurn } from './schedule.ts';
 
 /** How often a process looks for a restore. That reads only the database. */
 const PACE = { intervalMs: 10_000, retryMs: 5_000 };

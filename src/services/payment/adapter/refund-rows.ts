@@ -1,9 +1,9 @@
 /** The SQL for `provider_refunds`. Its migration describes the columns. */
 import type pg from 'pg';
-import { inTransaction } from '../../../saga/postgres/index.js';
-import type { Queryable } from '../../../util/queryable.js';
-import type { ChargeRef } from '../payments.js';
-import type { ProviderRefund } from './provider.js';
+import { inTransaction } from '../../../saga/postgres/index.ts';
+import type { Queryable } from '../../../util/queryable.ts';
+import type { ChargeRef } from '../payments.ts';
+import type { ProviderRefund } from './provider.ts';
 
 export interface RefundRow extends ChargeRef {
   readonly refundKey: string;

@@ -1,17 +1,17 @@
 /** Partial refunds. Only the idempotency key guards one at the provider, so its key changes only after a stored rejection. */
-import { Problem } from '../../../platform/http/problem.js';
-import { KEY_REUSED } from '../../compensate.js';
-import type { ChargeRef, Payments, Refund } from '../payments.js';
-import { disputeAdvice, PAYMENT_PROBLEMS } from '../problems.js';
-import { alert } from './alerts.js';
-import type { Context } from './context.js';
-import { isDisputed } from './money.js';
-import { findPayment, isCreated, markCompensated, StaleRow } from './payment-rows.js';
-import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { isOldFault, Limited, unknownOutcome } from './provider-errors.js';
-import { Rejected } from './provider.js';
-import type { NewRefund, ProviderRefund } from './provider.js';
-import type { Recovery } from './recovery.js';
+import { Problem } from '../../../platform/http/problem.ts';
+import { KEY_REUSED } from '../../compensate.ts';
+import type { ChargeRef, Payments, Refund } from '../payments.ts';
+import { disputeAdvice, PAYMENT_PROBLEMS } from '../problems.ts';
+import { alert } from './alerts.ts';
+import type { Context } from './context.ts';
+import { isDisputed } from './money.ts';
+import { findPayment, isCreated, markCompensated, StaleRow } from './payment-rows.ts';
+import type { CreatedRow, PaymentRow } from './payment-rows.ts';
+import { isOldFault, Limited, unknownOutcome } from './provider-errors.ts';
+import { Rejected } from './provider.ts';
+import type { NewRefund, ProviderRefund } from './provider.ts';
+import type { Recovery } from './recovery.ts';
 import {
   findRefund,
   refundsOf,
@@ -19,9 +19,9 @@ import {
   reserveRefund,
   storeRefunds,
   useNextRefundKey,
-} from './refund-rows.js';
-import type { RefundRow } from './refund-rows.js';
-import { isUnsettled, retrieve } from './transitions.js';
+} from './refund-rows.ts';
+import type { RefundRow } from './refund-rows.ts';
+import { isUnsettled, retrieve } from './transitions.ts';
 
 /** The provider may forget a key after 24 hours. */
 const RESEND_SECONDS = 23 * 3_600;

@@ -1,8 +1,8 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { required } from '../../../platform/config.js';
-import { runService } from '../../run-service.js';
-import { buildAdapterApp } from './app.js';
-import type { Provider } from './provider.js';
+import { required } from '../../../platform/config.ts';
+import { runService } from '../../run-service.ts';
+import { buildAdapterApp } from './app.ts';
+import type { Provider } from './provider.ts';
 
 /** Runs the payment service over a provider until SIGINT or SIGTERM. */
 export function runAdapterService(

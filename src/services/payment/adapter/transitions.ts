@@ -1,12 +1,12 @@
 /** Changes a payment's state at the provider, and saves the result. */
-import { providerUnavailable } from '../problems.js';
-import type { Context } from './context.js';
-import { reportIfInvalid } from './health.js';
-import { savePayment } from './payment-rows.js';
-import type { CreatedRow, PaymentRow } from './payment-rows.js';
-import { isStored, Limited, unknownOutcome, Unreadable } from './provider-errors.js';
-import { Rejected } from './provider.js';
-import type { NewPayment, ProviderPayment } from './provider.js';
+import { providerUnavailable } from '../problems.ts';
+import type { Context } from './context.ts';
+import { reportIfInvalid } from './health.ts';
+import { savePayment } from './payment-rows.ts';
+import type { CreatedRow, PaymentRow } from './payment-rows.ts';
+import { isStored, Limited, unknownOutcome, Unreadable } from './provider-errors.ts';
+import { Rejected } from './provider.ts';
+import type { NewPayment, ProviderPayment } from './provider.ts';
 
 /** A row, and the provider's payment that it was last updated from. */
 export interface Observed {

@@ -1,5 +1,5 @@
-import { formatMoney } from '../../../domain/money.js';
-import type { ChargeDetails } from '../payments.js';
+import { formatMoney } from '../../../domain/money.ts';
+import type { ChargeDetails } from '../payments.ts';
 
 const HEADINGS: Readonly<Record<ChargeDetails['state'], string>> = {
   pending: 'Approve this payment?',

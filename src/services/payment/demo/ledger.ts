@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import type pg from 'pg';
-import { amountColumns } from '../../../platform/amount-columns.js';
-import { Problem } from '../../../platform/http/problem.js';
-import { inTransaction } from '../../../saga/postgres/index.js';
-import { KEY_REUSED } from '../../compensate.js';
-import type { Charge, ChargeDetails, ChargeRequest, Payments } from '../payments.js';
-import { PAYMENT_PROBLEMS } from '../problems.js';
-import { nextVersion } from '../view-version.js';
-import { approvalPath } from './approval.js';
-import { declineCodeOf, METHODS } from './methods.js';
-import { readChanges, readCharge, readEntries, readTotals } from './reads.js';
-import type { Capture, StoredCharge } from './reads.js';
-import { compensate, refund } from './refunds.js';
-import { charges, insertDeferred, placeHold, requireOrder, settle, withCharge } from './tables.js';
+import { amountColumns } from '../../../platform/amount-columns.ts';
+import { Problem } from '../../../platform/http/problem.ts';
+import { inTransaction } from '../../../saga/postgres/index.ts';
+import { KEY_REUSED } from '../../compensate.ts';
+import type { Charge, ChargeDetails, ChargeRequest, Payments } from '../payments.ts';
+import { PAYMENT_PROBLEMS } from '../problems.ts';
+import { nextVersion } from '../view-version.ts';
+import { approvalPath } from './approval.ts';
+import { declineCodeOf, METHODS } from './methods.ts';
+import { readChanges, readCharge, readEntries, readTotals } from './reads.ts';
+import type { Capture, StoredCharge } from './reads.ts';
+import { compensate, refund } from './refunds.ts';
+import { charges, insertDeferred, placeHold, requireOrder, settle, withCharge } from './tables.ts';
 
 /** Payments that move no real money. They exist only in the Postgres ledger. */
 export function createDemoLedger(pool: pg.Pool): Payments {

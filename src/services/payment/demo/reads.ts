@@ -1,9 +1,9 @@
 /** The demo ledger's reads. migrations/payment describes the tables. */
 import type pg from 'pg';
-import { prepared } from '../../../saga/internal/index.js';
-import { inTransaction } from '../../../saga/postgres/index.js';
-import type { Period } from '../../../util/moment.js';
-import type { Queryable } from '../../../util/queryable.js';
+import { prepared } from '../../../saga/internal/index.ts';
+import { inTransaction } from '../../../saga/postgres/index.ts';
+import type { Period } from '../../../util/moment.ts';
+import type { Queryable } from '../../../util/queryable.ts';
 import type {
   ChangePage,
   Charge,
@@ -14,8 +14,8 @@ import type {
   PaymentTotals,
   Refund,
   TotalsPage,
-} from '../payments.js';
-import { CLOCK_MICROSECONDS } from '../view-version.js';
+} from '../payments.ts';
+import { CLOCK_MICROSECONDS } from '../view-version.ts';
 
 /** This many entries take about 20 MB. No test run leaves more, so a test can add them all up. */
 const MAX_ENTRIES = 100_000;

@@ -1,15 +1,15 @@
 /** The demo ledger's compensations and partial refunds. */
 import type pg from 'pg';
-import { rulesOutRefunds } from '../../../domain/dispute.js';
-import { Problem } from '../../../platform/http/problem.js';
-import { SERVICE_PROBLEMS } from '../../problems.js';
-import type { ChargeRef, Payments, Refund } from '../payments.js';
-import { PAYMENT_PROBLEMS, providerUnavailable } from '../problems.js';
-import { METHODS } from './methods.js';
-import { readCharge } from './reads.js';
-import type { StoredCharge } from './reads.js';
-import { charges, readRefund, requireOrder, setCompensationPending } from './tables.js';
-import { storeRefund, withCharge } from './tables.js';
+import { rulesOutRefunds } from '../../../domain/dispute.ts';
+import { Problem } from '../../../platform/http/problem.ts';
+import { SERVICE_PROBLEMS } from '../../problems.ts';
+import type { ChargeRef, Payments, Refund } from '../payments.ts';
+import { PAYMENT_PROBLEMS, providerUnavailable } from '../problems.ts';
+import { METHODS } from './methods.ts';
+import { readCharge } from './reads.ts';
+import type { StoredCharge } from './reads.ts';
+import { charges, readRefund, requireOrder, setCompensationPending } from './tables.ts';
+import { storeRefund, withCharge } from './tables.ts';
 
 export async function compensate(
   pool: pg.Pool,

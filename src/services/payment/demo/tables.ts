@@ -1,15 +1,15 @@
 /** The demo ledger's writes. migrations/payment describes the tables. */
 import type pg from 'pg';
-import { amountColumns } from '../../../platform/amount-columns.js';
-import { Problem } from '../../../platform/http/problem.js';
-import { participant } from '../../../saga/participant/index.js';
-import { prepared } from '../../../saga/internal/index.js';
-import { inTransaction } from '../../../saga/postgres/index.js';
-import { takeKey } from '../../compensate.js';
-import { SERVICE_PROBLEMS } from '../../problems.js';
-import type { Charge, ChargeRef, ChargeRequest, Dispute, ListedRefund } from '../payments.js';
-import { readCharge } from './reads.js';
-import type { Capture, StoredCharge } from './reads.js';
+import { amountColumns } from '../../../platform/amount-columns.ts';
+import { Problem } from '../../../platform/http/problem.ts';
+import { participant } from '../../../saga/participant/index.ts';
+import { prepared } from '../../../saga/internal/index.ts';
+import { inTransaction } from '../../../saga/postgres/index.ts';
+import { takeKey } from '../../compensate.ts';
+import { SERVICE_PROBLEMS } from '../../problems.ts';
+import type { Charge, ChargeRef, ChargeRequest, Dispute, ListedRefund } from '../payments.ts';
+import { readCharge } from './reads.ts';
+import type { Capture, StoredCharge } from './reads.ts';
 
 export const charges = participant<{ readonly created_at: Date }>({
   effects: 'charges',

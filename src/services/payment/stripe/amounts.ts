@@ -1,6 +1,6 @@
 /** Converts between minor units by ISO 4217 and Stripe's units (https://docs.stripe.com/currencies). It never rounds what it sends. */
-import { decimalsOf } from '../../../domain/currencies.js';
-import { Rejected } from '../adapter/provider.js';
+import { decimalsOf } from '../../../domain/currencies.ts';
+import { Rejected } from '../adapter/provider.ts';
 
 /** Currencies to which Stripe gives other decimals than ISO 4217 does. */
 const STRIPE_DECIMALS: Readonly<Record<string, number>> = { ISK: 2, MGA: 0 };

@@ -1,9 +1,9 @@
 /** The reads that follow a payment after its charge. Each needs a permission that a restricted key may lack. */
 import type Stripe from 'stripe';
-import type { Provider } from '../adapter/provider.js';
-import { readDispute } from './disputes.js';
-import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
-import { paymentIdOf } from './objects.js';
+import type { Provider } from '../adapter/provider.ts';
+import { readDispute } from './disputes.ts';
+import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.ts';
+import { paymentIdOf } from './objects.ts';
 
 const EVENT_TYPES = [
   'refund.created',

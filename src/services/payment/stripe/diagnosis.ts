@@ -1,7 +1,7 @@
 /** Finds out what the key and the account cannot do, without moving money. */
 import Stripe from 'stripe';
-import type { Finding } from '../adapter/provider.js';
-import { ifOffered } from './lists.js';
+import type { Finding } from '../adapter/provider.ts';
+import { ifOffered } from './lists.ts';
 
 /** A write to this ID moves no money. It finds a missing permission only if Stripe checks that before the object. */
 const NO_PAYMENT = 'pi_order_saga_permission_check';

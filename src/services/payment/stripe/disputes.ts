@@ -1,9 +1,9 @@
 /** Reports a payment's disputes as one, whose status and amount say what they have taken besides the refunds. */
 import type Stripe from 'stripe';
-import { rulesOutRefunds } from '../../../domain/dispute.js';
-import type { Dispute } from '../adapter/provider.js';
-import { ifOffered, itemsOf, pageAfter } from './lists.js';
-import { refundKeyOf, toDispute } from './objects.js';
+import { rulesOutRefunds } from '../../../domain/dispute.ts';
+import type { Dispute } from '../adapter/provider.ts';
+import { ifOffered, itemsOf, pageAfter } from './lists.ts';
+import { refundKeyOf, toDispute } from './objects.ts';
 
 /** Stripe may record the refund of a resolution before the dispute itself. */
 const REFUND_LEAD_SECONDS = 3_600;

@@ -1,8 +1,8 @@
 /** Classifies the SDK's errors (https://docs.stripe.com/error-low-level). The originals hold secrets, so none is rethrown. */
 import type { FastifyBaseLogger } from 'fastify';
 import Stripe from 'stripe';
-import { InvalidRequest, Limited, Unreadable } from '../adapter/provider-errors.js';
-import { AccountFault, KeySpent, Rejected } from '../adapter/provider.js';
+import { InvalidRequest, Limited, Unreadable } from '../adapter/provider-errors.ts';
+import { AccountFault, KeySpent, Rejected } from '../adapter/provider.ts';
 
 export type Log = Pick<FastifyBaseLogger, 'info' | 'error'>;
 

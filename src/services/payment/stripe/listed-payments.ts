@@ -1,10 +1,10 @@
 /** Reads the payments of a list. One that cannot be read must not hide the others, or no order could be paid. */
 import type Stripe from 'stripe';
-import { reasonOf } from '../../../util/reason-of.js';
-import { alert } from '../adapter/alerts.js';
-import type { Finding, ProviderPayment } from '../adapter/provider.js';
-import type { Log } from './errors.js';
-import { isOurs, toPayment } from './objects.js';
+import { reasonOf } from '../../../util/reason-of.ts';
+import { alert } from '../adapter/alerts.ts';
+import type { Finding, ProviderPayment } from '../adapter/provider.ts';
+import type { Log } from './errors.ts';
+import { isOurs, toPayment } from './objects.ts';
 
 /** The public type does not list it, because only this provider reports it. `doctor` has advice for it. */
 const FEATURE = 'list' as Finding['feature'];

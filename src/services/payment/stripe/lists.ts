@@ -1,6 +1,6 @@
 /** Stripe's paging, and the reads that a key or an account may lack. */
 import Stripe from 'stripe';
-import { isBusy } from './errors.js';
+import { isBusy } from './errors.ts';
 
 const PAGE_SIZE = 100;
 

@@ -1,9 +1,9 @@
 /** Reads Stripe's objects. The SDK passes on whatever JSON it gets, so a status that is not known is an error. */
 import type Stripe from 'stripe';
-import { Unreadable } from '../adapter/provider-errors.js';
-import type { Dispute, NextAction, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
-import { fromStripeAmount, reportedAmount } from './amounts.js';
-import { isAboutAccount } from './errors.js';
+import { Unreadable } from '../adapter/provider-errors.ts';
+import type { Dispute, NextAction, ProviderPayment, ProviderRefund } from '../adapter/provider.ts';
+import { fromStripeAmount, reportedAmount } from './amounts.ts';
+import { isAboutAccount } from './errors.ts';
 
 const PAYMENT_STATUSES: Readonly<Record<string, ProviderPayment['status']>> = {
   requires_confirmation: 'created',

@@ -2,9 +2,9 @@
  * Reports a 429 as an unknown outcome while Stripe is failing. The retries of waiting orders cause such a 429. As a limit,
  * it would start their deadlines over, and their customers would be charged whenever the fault ends.
  */
-import { Limited, Unreadable } from '../adapter/provider-errors.js';
-import { Rejected } from '../adapter/provider.js';
-import type { NewPayment, Provider, ProviderPayment } from '../adapter/provider.js';
+import { Limited, Unreadable } from '../adapter/provider-errors.ts';
+import { Rejected } from '../adapter/provider.ts';
+import type { NewPayment, Provider, ProviderPayment } from '../adapter/provider.ts';
 
 /** Stripe is failing from this many failures on. A stray 500 must not change the pace of a sale. */
 const MIN_FAILURES = 10;

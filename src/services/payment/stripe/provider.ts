@@ -1,25 +1,25 @@
 /** The adapter's provider for Stripe, with PaymentIntents. */
 import { createHash } from 'node:crypto';
 import type Stripe from 'stripe';
-import type { Config } from '../../../platform/config.js';
-import { isLiveKey } from '../../../platform/payment-config.js';
-import type { ProviderTraits } from '../adapter/context.js';
-import { KeySpent, Rejected } from '../adapter/provider.js';
-import type { NewPayment, Provider, ProviderPayment, ProviderRefund } from '../adapter/provider.js';
-import { toStripeAmount } from './amounts.js';
-import { changeReads } from './changes.js';
-import { createStripeClient } from './client.js';
-import { diagnose } from './diagnosis.js';
-import { translate, translateRead } from './errors.js';
-import type { Log } from './errors.js';
-import { createListedPayments } from './listed-payments.js';
-import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
-import { hasAccountFault, toPayment, toRefund } from './objects.js';
-import { withOutageDetection } from './outages.js';
-import { allowedTypes } from './payment-methods.js';
-import { withRepeats } from './repeats.js';
-import { encodeReturnUrl } from './return-url.js';
-import { createTotals } from './totals.js';
+import type { Config } from '../../../platform/config.ts';
+import { isLiveKey } from '../../../platform/payment-config.ts';
+import type { ProviderTraits } from '../adapter/context.ts';
+import { KeySpent, Rejected } from '../adapter/provider.ts';
+import type { NewPayment, Provider, ProviderPayment, ProviderRefund } from '../adapter/provider.ts';
+import { toStripeAmount } from './amounts.ts';
+import { changeReads } from './changes.ts';
+import { createStripeClient } from './client.ts';
+import { diagnose } from './diagnosis.ts';
+import { translate, translateRead } from './errors.ts';
+import type { Log } from './errors.ts';
+import { createListedPayments } from './listed-payments.ts';
+import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.ts';
+import { hasAccountFault, toPayment, toRefund } from './objects.ts';
+import { withOutageDetection } from './outages.ts';
+import { allowedTypes } from './payment-methods.ts';
+import { withRepeats } from './repeats.ts';
+import { encodeReturnUrl } from './return-url.ts';
+import { createTotals } from './totals.ts';
 
 const MAX_KEY_LENGTH = 255;
 

@@ -4,8 +4,8 @@
  * a poll of events, because the next one comes soon.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Limited } from '../adapter/provider-errors.js';
-import type { Provider } from '../adapter/provider.js';
+import { Limited } from '../adapter/provider-errors.ts';
+import type { Provider } from '../adapter/provider.ts';
 
 /** Together they stay well below the timeout of a worker's call or read. */
 const DELAYS_MS = [250, 250, 500, 500, 1_000];

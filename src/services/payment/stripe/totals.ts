@@ -1,11 +1,11 @@
 /** The current totals of the account's payments, for `audit`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Stripe from 'stripe';
-import { Unreadable } from '../adapter/provider-errors.js';
-import type { Provider, ProviderRefund, ProviderTotals } from '../adapter/provider.js';
-import { reportedAmount } from './amounts.js';
-import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.js';
-import { isOurs } from './objects.js';
+import { Unreadable } from '../adapter/provider-errors.ts';
+import type { Provider, ProviderRefund, ProviderTotals } from '../adapter/provider.ts';
+import { reportedAmount } from './amounts.ts';
+import { ifOffered, itemsOf, nextOf, pageAfter, toSeconds } from './lists.ts';
+import { isOurs } from './objects.ts';
 
 /** 12.5 reads a second. That is half of a sandbox's rate limit, so checkout keeps the rest. */
 const GAP_MS = 80;

@@ -1,17 +1,17 @@
 /** localstripe keeps state and signs webhooks. It ignores idempotency keys, and does not limit refunds. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { ROOT } from '../../../support/build.js';
-import { removeFolders, stackEnvironment } from '../../../support/launched-stack.js';
-import { createDatabase } from '../../../support/postgres.js';
-import type { TestDatabase } from '../../../support/postgres.js';
-import { startProcess } from '../../../support/process.js';
-import { until } from '../../../support/until.js';
-import { brokenClauses } from '../conformance.js';
-import { backUp, newOrder, startStripeService, TOKEN } from '../service.js';
-import type { StripeService } from '../service.js';
-import { startLocalstripe } from './programs.js';
-import type { StandIn } from './programs.js';
+import { ROOT } from '../../../support/build.ts';
+import { removeFolders, stackEnvironment } from '../../../support/launched-stack.ts';
+import { createDatabase } from '../../../support/postgres.ts';
+import type { TestDatabase } from '../../../support/postgres.ts';
+import { startProcess } from '../../../support/process.ts';
+import { until } from '../../../support/until.ts';
+import { brokenClauses } from '../conformance.ts';
+import { backUp, newOrder, startStripeService, TOKEN } from '../service.ts';
+import type { StripeService } from '../service.ts';
+import { startLocalstripe } from './programs.ts';
+import type { StandIn } from './programs.ts';
 
 type Json = Record<string, unknown>;
 

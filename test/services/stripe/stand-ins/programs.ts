@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { freePort } from '../../../../src/platform/http/free-port.js';
-import { ROOT } from '../../../support/build.js';
-import { startServer } from '../../../support/local-server.js';
-import { execute, startProcess } from '../../../support/process.js';
-import { until } from '../../../support/until.js';
+import { freePort } from '../../../../src/platform/http/free-port.ts';
+import { ROOT } from '../../../support/build.ts';
+import { startServer } from '../../../support/local-server.ts';
+import { execute, startProcess } from '../../../support/process.ts';
+import { until } from '../../../support/until.ts';
 
 export interface StandIn {
   readonly url: string;

@@ -1,12 +1,12 @@
 /** stripe-mock checks each request against Stripe's OpenAPI description, and returns fixed objects. */
 import assert from 'node:assert/strict';
-import { parseConfig } from '../../../../src/platform/config.js';
-import type { Config } from '../../../../src/platform/config.js';
-import type { NewPayment, Provider } from '../../../../src/services/payment/adapter/provider.js';
-import { createStripeClient } from '../../../../src/services/payment/stripe/client.js';
-import { createStripeProvider } from '../../../../src/services/payment/stripe/provider.js';
-import { startStripeMock } from './programs.js';
-import type { StandIn } from './programs.js';
+import { parseConfig } from '../../../../src/platform/config.ts';
+import type { Config } from '../../../../src/platform/config.ts';
+import type { NewPayment, Provider } from '../../../../src/services/payment/adapter/provider.ts';
+import { createStripeClient } from '../../../../src/services/payment/stripe/client.ts';
+import { createStripeProvider } from '../../../../src/services/payment/stripe/provider.ts';
+import { startStripeMock } from './programs.ts';
+import type { StandIn } from './programs.ts';
 
 const PLAIN: NewPayment = {
   chargeKey: 'ORD-1:pay',
