@@ -1,7 +1,7 @@
 import { pending } from '@order-saga/core';
 import { applyOnce, compensateOnce } from '@order-saga/core/participant';
 import { ApplicationFailure } from '@temporalio/common';
-import { pool } from './database.js';
+import { pool } from './database.ts';
 
 type Call<Fields> = Fields & { key: string; id: string };
 type Compensation = Call<{ stepKey: string }>;

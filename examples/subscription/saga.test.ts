@@ -1,10 +1,10 @@
 import { after, test } from 'node:test';
 import { createTestKit, failurePoints } from '@order-saga/core/testing';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { activities } from './activities.js';
-import { pool } from './database.js';
-import { workflowsPath } from './worker.js';
-import { subscriptionSaga } from './workflows.js';
+import { activities } from './activities.ts';
+import { pool } from './database.ts';
+import { workflowsPath } from './worker.ts';
+import { subscriptionSaga } from './workflows.ts';
 
 const address = process.env['TEMPORAL_ADDRESS'];
 const environment = await (address

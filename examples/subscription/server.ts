@@ -1,8 +1,8 @@
 import { Client } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
 import Fastify from 'fastify';
-import { pool } from './database.js';
-import { createWorker } from './worker.js';
+import { pool } from './database.ts';
+import { createWorker } from './worker.ts';
 
 const { TEMPORAL_ADDRESS: address = '127.0.0.1:7233', PORT = '4000' } = process.env;
 const connection = await NativeConnection.connect({ address });

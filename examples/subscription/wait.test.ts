@@ -4,8 +4,8 @@ import { after, test } from 'node:test';
 import { remoteStep } from '@order-saga/core/participant';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { DefaultLogger, Runtime } from '@temporalio/worker';
-import { pool } from './database.js';
-import { createWorker } from './worker.js';
+import { pool } from './database.ts';
+import { createWorker } from './worker.ts';
 
 // The SDK logs each failed attempt. This prints each distinct warning once, so that a bug still shows.
 const printed = new Set<string>();

@@ -1,15 +1,14 @@
-import { fileURLToPath } from 'node:url';
 import { bindSaga } from '@order-saga/core';
 import { sagaPlugin } from '@order-saga/core/worker';
 import type { Client } from '@temporalio/client';
 import { Worker } from '@temporalio/worker';
 import type { NativeConnection } from '@temporalio/worker';
-import { activities } from './activities.js';
-import { pool } from './database.js';
-import { subscriptionSaga } from './workflows.js';
+import { activities } from './activities.ts';
+import { pool } from './database.ts';
+import { subscriptionSaga } from './workflows.ts';
 
 const taskQueue = 'subscriptions';
-export const workflowsPath = fileURLToPath(new URL('workflows.js', import.meta.url));
+export const workflowsPath = `${import.meta.dirname}/workflows.ts`;
 
 export async function createWorker(client: Client, connection: NativeConnection, replaced = {}) {
   const subscriptions = bindSaga(subscriptionSaga, { client, pool, taskQueue });

@@ -1,5 +1,5 @@
 import { defineSaga, repairWorkflow, sagaWorkflow } from '@order-saga/core/workflow';
-import type { activities } from './activities.js';
+import type { activities } from './activities.ts';
 
 export interface Subscription {
   id: string;

@@ -1,12 +1,11 @@
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { createTestKit, failurePoints } from '@order-saga/core/testing';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
-import { activities, approve, call, pool } from './activities.js';
-import type { Booking } from './activities.js';
-import { vendor } from './vendor.js';
-import { tripSaga } from './workflows.js';
-import type { Trip } from './workflows.js';
+import { activities, approve, call, pool } from './activities.ts';
+import type { Booking } from './activities.ts';
+import { vendor } from './vendor.ts';
+import { tripSaga } from './workflows.ts';
+import type { Trip } from './workflows.ts';
 
 const address = process.env['TEMPORAL_ADDRESS'];
 const environment = await (address
@@ -22,7 +21,7 @@ const live =
 const kit = await createTestKit({
   environment,
   saga: tripSaga,
-  workflowsPath: fileURLToPath(new URL('workflows.js', import.meta.url)),
+  workflowsPath: `${import.meta.dirname}/workflows.ts`,
   activities,
   input: (id) => ({ id, email: 'ada@example.com', city: 'Rome', passengers: ['Ada', 'Bo', 'Cy'] }),
   events: { approval: ({ id }) => approve(id) },

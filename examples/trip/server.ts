@@ -1,4 +1,3 @@
-import { fileURLToPath } from 'node:url';
 import { getRequestListener } from '@hono/node-server';
 import { bindSaga } from '@order-saga/core';
 import { operatorHandler } from '@order-saga/core/http';
@@ -6,8 +5,8 @@ import { sagaPlugin } from '@order-saga/core/worker';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import express from 'express';
-import { activities, approve, pool } from './activities.js';
-import { tripSaga } from './workflows.js';
+import { activities, approve, pool } from './activities.ts';
+import { tripSaga } from './workflows.ts';
 
 const { TEMPORAL_ADDRESS: address = '127.0.0.1:7233', PORT = '4000', OPERATOR_TOKEN } = process.env;
 const taskQueue = 'trips';
@@ -15,7 +14,7 @@ const connection = await NativeConnection.connect({ address });
 const client = new Client({ connection });
 const trips = bindSaga(tripSaga, { client, pool, taskQueue });
 
-const workflowsPath = fileURLToPath(new URL('workflows.js', import.meta.url));
+const workflowsPath = `${import.meta.dirname}/workflows.ts`;
 const plugins = [sagaPlugin({ sagas: [trips] })];
 const worker = await Worker.create({ connection, taskQueue, workflowsPath, activities, plugins });
 

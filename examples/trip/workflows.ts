@@ -4,7 +4,7 @@ import {
   repairWorkflow,
   sagaWorkflow,
 } from '@order-saga/core/workflow';
-import type { activities } from './activities.js';
+import type { activities } from './activities.ts';
 
 export type Trip = { id: string; email: string; city: string; passengers: string[] };
 type References = { flight: string; hotel: string; tickets: string[]; car: string | null };

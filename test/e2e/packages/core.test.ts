@@ -171,7 +171,7 @@ describe('@order-saga/core, installed in the subscription example,', function ()
   });
 
   async function start(): Promise<void> {
-    server = startProcess(process.execPath, ['dist/server.js'], { cwd: project.folder, env });
+    server = startProcess(process.execPath, ['server.ts'], { cwd: project.folder, env });
     await server.prints('Listening on');
   }
 

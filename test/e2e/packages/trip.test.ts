@@ -77,7 +77,7 @@ describe('@order-saga/core, installed in the trip example,', function () {
   });
 
   it('books once for duplicate requests, and returns the references', async () => {
-    vendor = startProcess(process.execPath, ['dist/vendor.js'], { cwd: project.folder, env });
+    vendor = startProcess(process.execPath, ['vendor.ts'], { cwd: project.folder, env });
     await start();
 
     const responses = await Promise.all(Array.from({ length: 10 }, () => post('twice')));
@@ -141,7 +141,7 @@ describe('@order-saga/core, installed in the trip example,', function () {
     (await (await fetch(urlOf(path, env['VENDOR_PORT']))).json()) as T;
 
   async function start(): Promise<void> {
-    server = startProcess(process.execPath, ['dist/server.js'], { cwd: project.folder, env });
+    server = startProcess(process.execPath, ['server.ts'], { cwd: project.folder, env });
     await server.prints('Listening on');
   }
 
