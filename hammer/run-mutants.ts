@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Command, Option } from 'commander';
 import { cleanUpAtExit, temporaryFolder } from '../test/support/cleanup.ts';
@@ -37,7 +36,7 @@ const values = new Command('npm run hammer -- mutants')
   .parse()
   .opts<Options>();
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const ROOT = join(import.meta.dirname, '..');
 const RESULTS = join(ROOT, 'hammer/mutants.md');
 
 const begunMs = performance.now();

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { once, setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { DefaultLogger, makeTelemetryFilterString, Runtime } from '@temporalio/worker';
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -88,11 +87,7 @@ const values = new Command('npm run hammer --')
   )
   .option('--shop-steps', 'adds a check and two steps to each order, with faults of their own')
   .option('--faults <pattern>', 'only the faults whose names match; such a run is never valid', '')
-  .option(
-    '--product <folder>',
-    'the checkout to test',
-    fileURLToPath(new URL('..', import.meta.url)),
-  )
+  .option('--product <folder>', 'the checkout to test', join(import.meta.dirname, '..'))
   .option('--report <file>', 'where the verdict is written, as JSON')
   .option(
     '--evidence <folder>',

@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { writeIfChanged } from './write-if-changed.ts';
 
-const source = fileURLToPath(new URL('../src/console/', import.meta.url));
-const target = fileURLToPath(new URL('../dist/desk/', import.meta.url));
+const source = join(import.meta.dirname, '../src/console/');
+const target = join(import.meta.dirname, '../dist/desk/');
 
 /** Bundles the support console, so that the page needs nothing but this server. */
 export async function bundleConsole(): Promise<void> {

@@ -1,6 +1,5 @@
 /** `npm run dev`: the stack of `npm start`, whose app is rebuilt and restarted after each edit in `src`. */
-import { basename } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { basename, join } from 'node:path';
 import { Command } from 'commander';
 import { build } from 'esbuild';
 import { addEnvFileOption } from '../src/cli/env-file/option.ts';
@@ -22,7 +21,7 @@ const SERVICES = ['payment', 'inventory'] as const;
 
 const env = processEnvironment();
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
-const pathOf = (file: string): string => fileURLToPath(new URL(`../${file}`, import.meta.url));
+const pathOf = (file: string): string => join(import.meta.dirname, '..', file);
 
 const program = new Command('npm run dev --').description(
   'Like npm start, but restarts the app after each edit. TEMPORAL_DEBUG=1 opens the worker to a debugger.',

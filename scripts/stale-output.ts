@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const dist = fileURLToPath(new URL('../dist', import.meta.url));
+const dist = join(import.meta.dirname, '../dist');
 
 /** Removes the compiler's output for deleted sources, which `npm pack` would ship. Only that output has a `.map` file. */
 export async function removeStaleOutput(): Promise<void> {

@@ -1,7 +1,7 @@
 /** What `npm run dev` and `npm run test:watch` share. */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { watch } from 'chokidar';
 import { isScratchFile } from '../bin/checkout.js';
 import { reasonOf } from '../src/util/reason-of.ts';
@@ -20,7 +20,7 @@ export async function runOnEdits(
   act: (edited: AbortSignal) => Promise<void>,
 ): Promise<never> {
   let edited = new AbortController();
-  const paths = folders.map((folder) => fileURLToPath(new URL(`../${folder}`, import.meta.url)));
+  const paths = folders.map((folder) => join(import.meta.dirname, '..', folder));
   // Node's own recursive watch on Linux loses a file that an editor replaces.
   const watcher = watch(paths, { ignoreInitial: true, ignored: isScratchFile });
   watcher.on('all', () => edited.abort());

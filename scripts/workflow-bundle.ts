@@ -1,8 +1,7 @@
 import { readdir, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const dist = fileURLToPath(new URL('../dist', import.meta.url));
+const dist = join(import.meta.dirname, '../dist');
 
 const workflowsPath = join(dist, 'workflows/index.js');
 

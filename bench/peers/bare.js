@@ -3,7 +3,7 @@
  * for the result. It refunds a sold-out order. It has no idempotency record, stored response, search attribute or
  * request check.
  */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { Client } from '@temporalio/client';
 import {
   bundleWorkflowCode,
@@ -35,7 +35,7 @@ const worker = await Worker.create({
   connection,
   taskQueue: 'orders',
   workflowBundle: await bundleWorkflowCode({
-    workflowsPath: fileURLToPath(new URL('./bare-workflows.js', import.meta.url)),
+    workflowsPath: join(import.meta.dirname, 'bare-workflows.js'),
     preloadModules: ['@temporalio/workflow'],
     logger,
   }),

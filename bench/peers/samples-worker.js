@@ -1,5 +1,5 @@
 /** The worker of `samples.js`, with the options that the samples set: none. */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { ApplicationFailure } from '@temporalio/common';
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { settings } from './entry.js';
@@ -19,7 +19,7 @@ const activity = (call) => async (order) => {
 };
 const worker = await Worker.create({
   connection: await NativeConnection.connect({ address: config.temporalAddress }),
-  workflowsPath: fileURLToPath(new URL('./samples-workflows.js', import.meta.url)),
+  workflowsPath: join(import.meta.dirname, 'samples-workflows.js'),
   activities: {
     charge: activity(steps.charge),
     reserve: activity(steps.reserve),

@@ -2,14 +2,13 @@ import { chmod, mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { startChild } from '../../src/launcher/process/child.ts';
 import type { Child } from '../../src/launcher/process/child.ts';
 import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.ts';
 import { processEnvironment } from '../../src/platform/config.ts';
 import type { Services } from '../services.ts';
 
-export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT = join(import.meta.dirname, '../..');
 
 /** If the API and the worker are one process, it counts as `api`. */
 export const PARTS = ['temporal', 'postgres', 'api', 'worker'] as const;

@@ -53,13 +53,9 @@ export function createTerminal({ stdout, stderr, keyboard }: Streams, json: bool
 
 /** The end of the input and an abort count as no. */
 async function readsYes(input: NodeJS.ReadableStream, signal: AbortSignal): Promise<boolean> {
-  const lines = createInterface({ input, signal });
-  try {
-    for await (const line of lines) return /^y(?:es)?$/i.test(line.trim());
-    return false;
-  } finally {
-    lines.close();
-  }
+  using lines = createInterface({ input, signal });
+  for await (const line of lines) return /^y(?:es)?$/i.test(line.trim());
+  return false;
 }
 
 /** The caller has checked its stream. Node's own check would always use standard output. */

@@ -1,6 +1,6 @@
 /** What the worker runs, and how it is tuned. */
 import { existsSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import type { WorkerOptions } from '@temporalio/worker';
 import type { FastifyBaseLogger } from 'fastify';
 import type { Orders } from '../orders/bind-orders.ts';
@@ -137,4 +137,4 @@ function workflows(): Partial<WorkerOptions> {
   return { workflowsPath, interceptors: { ...interceptors, workflowModules }, sinks };
 }
 
-const pathOf = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
+const pathOf = (file: string): string => join(import.meta.dirname, file);

@@ -146,7 +146,7 @@ describe('the manual, pasted into a shell,', function () {
 });
 
 function read(document: string): string {
-  return readFileSync(`${ROOT}docs/${document}`, 'utf8');
+  return readFileSync(`${ROOT}/docs/${document}`, 'utf8');
 }
 
 /** The blocks of one section, which ends where the next one begins. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { freePort } from '../../src/platform/http/free-port.ts';
 import { heal } from '../support/heal.ts';
 import { startServer } from '../support/local-server.ts';
@@ -295,7 +295,7 @@ describe('the command line', () => {
   });
 
   it('runs as a program, with its own exit code and streams', async () => {
-    const bin = fileURLToPath(new URL('../../bin/order-saga.js', import.meta.url));
+    const bin = join(import.meta.dirname, '../../bin/order-saga.js');
 
     const { stdout, stderr } = await execute(bin, ['list', '--json'], {
       env: { PATH: process.env['PATH'], ...env },

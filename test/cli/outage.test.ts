@@ -20,7 +20,7 @@ import { command, jsonOf } from './command.ts';
 const ORDER = { userId: 'outage', amount: 3_000 };
 const WAITING = { ...ORDER, paymentMethod: 'pm_requires_action' };
 
-const [, RUNBOOK = ''] = readFileSync(`${ROOT}docs/operations.md`, 'utf8').split(
+const [, RUNBOOK = ''] = readFileSync(`${ROOT}/docs/operations.md`, 'utf8').split(
   '\n## During a long outage\n',
 );
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { access, chmod, chown, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { canReach } from '../../src/launcher/postgres/account.ts';
 import { outsideFolder, placeCluster } from '../../src/launcher/postgres/place.ts';
 import {
@@ -60,7 +59,7 @@ if (process.getuid?.() === 0) {
 
   describe('the embedded stack started by a non-root user', function () {
     this.timeout(180_000);
-    const checkout = fileURLToPath(new URL('../..', import.meta.url));
+    const checkout = join(import.meta.dirname, '../..');
     let mayEnter = false;
 
     before(async () => {

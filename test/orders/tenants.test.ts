@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.ts';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/records.ts';
@@ -542,7 +541,7 @@ function confirming(record: KeyedRequest, ttlSeconds: number) {
 
 /** Every piece of SQL in the sources that names one of the two tables, to the end of its line. */
 function statementsInSources(): readonly { readonly file: string; readonly text: string }[] {
-  const root = fileURLToPath(new URL('../../src', import.meta.url));
+  const root = join(import.meta.dirname, '../../src');
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' });
   return files
     .filter((file) => file.endsWith('.ts'))

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { built } from '../support/build.ts';
 
-const LOGGER = fileURLToPath(new URL('../../dist/platform/logger.js', import.meta.url));
+const LOGGER = join(import.meta.dirname, '../../dist/platform/logger.js');
 
 /** Like every process, this one logs events, and logs an uncaught error as fatal. */
 const PROGRAM = `

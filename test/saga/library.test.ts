@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
@@ -194,7 +194,7 @@ describe('the library with its defaults', () => {
     });
 
     it('the workflows that a worker exports', async () => {
-      const workflowsPath = fileURLToPath(new URL('../support/trip-workflows.ts', import.meta.url));
+      const workflowsPath = join(import.meta.dirname, '../support/trip-workflows.ts');
 
       await requireWorkflows(workflowsPath, ['bookTrip', 'repairTrip']);
       await assert.rejects(

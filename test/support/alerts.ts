@@ -1,11 +1,10 @@
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { fileOfRenamedPackage } from './debian-package.ts';
 import { runProcess } from './process.ts';
 
-export const RULES_FILE = fileURLToPath(new URL('../../grafana/alerts.yaml', import.meta.url));
+export const RULES_FILE = join(import.meta.dirname, '../../grafana/alerts.yaml');
 
 export interface Rule {
   readonly alert: string;

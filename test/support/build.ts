@@ -1,8 +1,8 @@
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { execute } from './process.ts';
 
-export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT = join(import.meta.dirname, '../..');
 
 export const MOCHA = 'node_modules/mocha/bin/mocha.js';
 

@@ -1,5 +1,5 @@
 /** Process: the launcher as `npm start` runs it, with real Postgres and Temporal but fake app processes. */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { launch } from '../../src/launcher/launcher.ts';
 import { stopOnSignal } from '../../src/launcher/process/stop-on-signal.ts';
 
@@ -19,7 +19,7 @@ process.exit(
   await launch({
     env: process.env,
     programOf: (name) => ({
-      script: fileURLToPath(new URL('./fake-process.js', import.meta.url)),
+      script: join(import.meta.dirname, 'fake-process.js'),
       nodeOptions: [],
       args: [PORT_VARIABLES[name]],
     }),

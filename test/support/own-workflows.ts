@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
@@ -18,7 +18,7 @@ export async function withOwnWorkflows<T>(
   const { address } = await sharedTemporal();
   const connection = await NativeConnection.connect({ address });
   const taskQueue = randomUUID();
-  const workflowsPath = fileURLToPath(new URL(file, import.meta.url));
+  const workflowsPath = join(import.meta.dirname, file);
   const worker = await Worker.create({ connection, taskQueue, workflowsPath, ...options });
   const result = await worker.runUntil(() => act(new Client({ connection }), taskQueue));
   await connection.close();

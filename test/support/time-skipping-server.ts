@@ -1,6 +1,5 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { TestWorkflowEnvironment } from '@temporalio/testing';
 import { temporaryFolder } from './cleanup.ts';
 import { freePort } from '../../src/platform/http/free-port.ts';
@@ -72,7 +71,7 @@ async function joinServer(path: string): Promise<TestWorkflowEnvironment> {
 /** Resolves the pinned jars, and writes a script that starts the server on the port in its argument. */
 async function writeWrapper(): Promise<string> {
   const folder = temporaryFolder('test-server');
-  const pom = fileURLToPath(new URL('./test-server/pom.xml', import.meta.url));
+  const pom = join(import.meta.dirname, 'test-server/pom.xml');
   await execute('java', ['-version']);
   const classPath = await classPathOf(pom, folder);
   const path = join(folder, 'temporal-test-server');

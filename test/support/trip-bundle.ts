@@ -1,4 +1,4 @@
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import type { WorkflowBundle } from '@temporalio/worker';
 
@@ -6,6 +6,6 @@ let bundling: Promise<WorkflowBundle> | undefined;
 
 /** `trip-workflows.ts`, bundled once per test run. */
 export function tripBundle(): Promise<WorkflowBundle> {
-  const workflowsPath = fileURLToPath(new URL('trip-workflows.ts', import.meta.url));
+  const workflowsPath = join(import.meta.dirname, 'trip-workflows.ts');
   return (bundling ??= bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('WARN') }));
 }

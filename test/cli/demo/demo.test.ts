@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { startFakeStripe } from '../../support/fake-stripe/server.ts';
 import { built } from '../../support/build.ts';
 import { execute } from '../../support/process.ts';
@@ -11,7 +11,7 @@ describe('npm run demo', function () {
   it('runs every scenario on its own stack with the right counts, and never calls the configured Stripe', async () => {
     await built();
     const { path } = await temporalCli();
-    const script = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
+    const script = join(import.meta.dirname, '../../../dist/cli/main.js');
 
     const stripe = await startFakeStripe();
     const payments = {

@@ -1,13 +1,12 @@
 import { rm } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { temporaryFolder } from '../../support/cleanup.ts';
 import { classPathOf } from '../../support/class-path.ts';
 import { execute } from '../../support/process.ts';
 import { shortTimeoutStack } from '../../support/stack.ts';
 import type { RunningStack } from '../../support/stack.ts';
 
-const SHOP = fileURLToPath(new URL('./java-client/', import.meta.url));
+const SHOP = join(import.meta.dirname, 'java-client/');
 
 // The strictest generator that was tried: its client throws on anything that the document omits.
 describe('a Java client from openapi-generator', () => {

@@ -2,11 +2,10 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { cacheFolder } from '../../../src/launcher/temporal/cli.ts';
 import { execute, runProcess } from '../../support/process.ts';
 
-const FOLDER = fileURLToPath(new URL('.', import.meta.url));
+const FOLDER = import.meta.dirname;
 
 export interface SchemathesisOptions {
   /** The base URL of the API. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readFile, rename } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { cacheFolder } from '../../../src/launcher/temporal/cli.ts';
@@ -48,20 +48,17 @@ export async function releasedBuild(release: Release): Promise<string> {
   if (existsSync(folder)) return folder;
   await mkdir(cache, { recursive: true });
   // Renamed when it is complete, so that an interrupted build is never taken from the cache.
-  const cwd = await mkdtemp(join(cache, 'staging-'));
-  try {
-    await execute('git', ['archive', '--output', join(cwd, 'source.tar'), commit], { cwd: ROOT });
-    await execute('tar', ['-xf', 'source.tar'], { cwd });
-    if (isDeepStrictEqual(await lockedIn(cwd), await lockedIn(ROOT))) await copyInstalled(cwd);
-    else await execute('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd });
-    await execute('npm', ['run', 'build'], { cwd });
-    await rename(cwd, folder).catch((error: unknown) => {
-      // Another test process may have built it meanwhile.
-      if (!existsSync(folder)) throw error;
-    });
-  } finally {
-    await rm(cwd, { recursive: true, force: true });
-  }
+  await using staging = await mkdtempDisposable(join(cache, 'staging-'));
+  const cwd = staging.path;
+  await execute('git', ['archive', '--output', join(cwd, 'source.tar'), commit], { cwd: ROOT });
+  await execute('tar', ['-xf', 'source.tar'], { cwd });
+  if (isDeepStrictEqual(await lockedIn(cwd), await lockedIn(ROOT))) await copyInstalled(cwd);
+  else await execute('npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund'], { cwd });
+  await execute('npm', ['run', 'build'], { cwd });
+  await rename(cwd, folder).catch((error: unknown) => {
+    // Another test process may have built it meanwhile.
+    if (!existsSync(folder)) throw error;
+  });
   return folder;
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { parseConfig, processEnvironment } from '../../../src/platform/config.ts';
 import { connectTemporal } from '../../../src/platform/temporal/connect.ts';
 import type { Temporal } from '../../../src/platform/temporal/connect.ts';
@@ -18,7 +18,7 @@ import { temporalCli } from '../../support/temporal-cli.ts';
 import { sharedTemporal } from '../../support/temporal.ts';
 import { until } from '../../support/until.ts';
 
-const MIGRATE = fileURLToPath(new URL('../../../dist/postgres/run-migrations.js', import.meta.url));
+const MIGRATE = join(import.meta.dirname, '../../../dist/postgres/run-migrations.js');
 
 /** A namespace without search attributes. */
 const BARE = 'bare';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Worker } from '@temporalio/worker';
 import { bindSaga, pending } from '../../../src/saga/client/index.ts';
@@ -35,7 +35,7 @@ describe('a saga whose steps are added, replaced, reordered and retired', () => 
 
   async function buildOf(saga: SagaDefinition<object>, file: string) {
     const api = bindSaga(saga, { client, pool: database.pool, taskQueue });
-    const workflowsPath = fileURLToPath(new URL(file, import.meta.url));
+    const workflowsPath = join(import.meta.dirname, file);
     const workflowBundle = await bundleWorkflowCode({
       workflowsPath,
       logger: new DefaultLogger('WARN'),
