@@ -1,17 +1,19 @@
 /** The compiler declares every export of every file. A user needs only what the entry points lead to. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { API, ModuleKind, SymbolFlags } from 'typescript/sync';
 
 /** Removes each declaration that no entry point reaches, and each file that is then empty. */
 export function keepOnlyReachableTypes(entries: readonly string[], files: readonly string[]): void {
-  const program = ts.createProgram(files, {
-    module: ts.ModuleKind.NodeNext,
+  using compiler = new API();
+  const program = compiler.createProgram(files, {
+    module: ModuleKind.NodeNext,
     noResolve: true,
     noLib: true,
   });
-  const checker = program.getTypeChecker();
-  const sources = program.getSourceFiles();
+  const { checker } = program.getProject();
+  const sources = files.flatMap((file) => program.getSourceFile(file) ?? []);
   /** Statements, and the single names of imports and exports. */
   const reached = new Set<ts.Node>();
 
@@ -35,10 +37,13 @@ export function keepOnlyReachableTypes(entries: readonly string[], files: readon
     node.forEachChild(followNames);
     const symbol = ts.isIdentifier(node) ? checker.getSymbolAtLocation(node) : undefined;
     if (symbol === undefined) return;
-    const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0;
+    const isAlias = (symbol.flags & SymbolFlags.Alias) !== 0;
     const target = isAlias ? checker.getImmediateAliasedSymbol(symbol) : undefined;
     for (const declaration of [symbol, target].flatMap((one) => one?.declarations ?? [])) {
-      const unit = ts.findAncestor(declaration, (one) => isSpecifier(one) || isTopLevel(one));
+      const unit = ts.findAncestor(
+        declaration.resolve(),
+        (one) => isSpecifier(one) || isTopLevel(one),
+      );
       if (unit !== undefined) reach(unit);
     }
   }
@@ -62,7 +67,8 @@ export function keepOnlyReachableTypes(entries: readonly string[], files: readon
   /** Whether this is an `export *` from a file that stays. */
   function exportsReached(statement: ts.Statement): boolean {
     const from = ts.isExportDeclaration(statement) ? statement.moduleSpecifier : undefined;
-    const file = from && checker.getSymbolAtLocation(from)?.valueDeclaration?.getSourceFile();
+    const file =
+      from && checker.getSymbolAtLocation(from)?.valueDeclaration?.resolve()?.getSourceFile();
     return file?.statements.some((one) => reached.has(one)) ?? false;
   }
 }

@@ -40,7 +40,7 @@ async function writeBundle(name: BundleName): Promise<void> {
   const { code } = await bundleWorkflowCode({
     workflowsPath,
     workflowInterceptorModules: interceptors,
-    // Loads these once instead of per workflow, so no module may keep an order's state. ESLint checks that.
+    // Loads these once instead of per workflow, so no module may keep an order's state. A lint rule checks that.
     preloadModules: ['@temporalio/workflow', workflowsPath],
     logger: new DefaultLogger('WARN'),
   });

@@ -157,6 +157,7 @@ const SUITES = {
       'platform/temporal/cloud',
       'repo/docs/tutorial-files',
       'repo/image-files',
+      'repo/lint-rules',
       'repo/module-state',
       'repo/unhandled-rejections',
       'services/faults',

@@ -92,12 +92,12 @@ export const plain = (text: string): string =>
 
 const widthOf = (text: string): number => text.replace(COLOUR, '').length;
 
-/* eslint-disable no-control-regex -- colour codes begin with ESC */
+/* oxlint-disable no-control-regex -- colour codes begin with ESC */
 const COLOUR = /\u001b\[[0-9;]*m/g;
 
 /** Matches our colour codes, which stay, and other control characters, which an order's text may contain. */
 const CONTROL = /\u001b\[(?:1|2|22|3[0-9]|9[0-7])m|[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
-/* eslint-enable no-control-regex */
+/* oxlint-enable no-control-regex */
 
 const printable = (text: string): string =>
   text.replace(CONTROL, (match) => (match.length > 1 ? match : '\ufffd'));

@@ -17,7 +17,7 @@ export function formatMoney(
   const format =
     formats.get(name) ??
     new Intl.NumberFormat(locale, { style: 'currency', currency, ...fraction });
-  // eslint-disable-next-line local/no-module-state -- A formatter depends on nothing but its name.
+  // oxlint-disable-next-line local/no-module-state -- A formatter depends on nothing but its name.
   formats.set(name, format);
   return format.format(amount);
 }

@@ -110,7 +110,7 @@ export function holdField(
   hold: Hold | undefined,
 ): Pick<StepDocument, 'hold'> {
   if (hold === undefined || state !== 'stuck' || resolveOf(step)) return {};
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve shows what clients need of them
+  // oxlint-disable-next-line no-unused-vars -- the resolve shows what clients need of them
   const { terms, ...shown } = hold;
   return { hold: shown };
 }
@@ -123,7 +123,7 @@ function withSettlements(step: StepRecord, settlements: readonly Settlement[] = 
 }
 
 export function documentOfStep(step: StepRecord): StepDocument {
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- `expiryOf` decides whether it is shown
+  // oxlint-disable-next-line no-unused-vars -- `expiryOf` decides whether it is shown
   const { details: stored, expiresAt, ...shown } = step;
   const details = stored && shownDetailsOf(step);
   const outcome = compensationOutcomeOf(step);

@@ -165,7 +165,7 @@ function withSettlement(refund: RefundDocument, { settledRefunds }: OrderRow): R
   if (settled === undefined) return refund;
   const steps =
     refund.steps.length > 0 ? refund.steps : pendingSteps(refundSaga, refundId, ['refund']);
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the call is known to have failed
+  // oxlint-disable-next-line no-unused-vars -- the call is known to have failed
   const resolved = ({ outcomeUnknown, ...step }: StepDocument): StepDocument => ({
     ...step,
     state: 'resolved',

@@ -192,7 +192,7 @@ describe('/openapi.json', () => {
     });
 
     it('the same order type in a list as on its own', () => {
-      const { properties } = document.components?.schemas?.[
+      const { properties } = document.components!.schemas![
         'OrderList'
       ] as OpenAPIV3_1.SchemaObject;
 

@@ -17,7 +17,7 @@ import type { CommandResult, Terminal } from './command.ts';
 const ORDER = { userId: 'cli', amount: 1_000 };
 const SUBMIT = ['submit', '--user', 'cli', '--amount', '1000'];
 
-// eslint-disable-next-line no-control-regex -- colour codes begin with ESC
+// oxlint-disable-next-line no-control-regex -- colour codes begin with ESC
 const COLOUR = /\u001b\[/;
 
 describe('the command line', () => {

@@ -161,7 +161,7 @@ describe('a saga among other code', () => {
 
     const configured = await configure({ schedules: false });
 
-    assert.equal((configured?.activities as typeof activities).reconcile, own);
+    assert.equal((configured!.activities as typeof activities).reconcile, own);
     assert.throws(() => configure({}), /Rename your activity reconcile/);
   });
 

@@ -39,7 +39,7 @@ export interface RoutePolicy {
 }
 
 declare module 'fastify' {
-  // eslint-disable-next-line @typescript-eslint/no-empty-object-type -- declaration merging needs an interface
+  // oxlint-disable-next-line typescript/no-empty-object-type -- declaration merging needs an interface
   interface FastifyContextConfig extends Partial<RoutePolicy> {}
 }
 

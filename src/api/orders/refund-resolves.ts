@@ -151,7 +151,7 @@ async function resolveStuck(
 }
 
 function withWarning(
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- the resolve has a warning of its own
+  // oxlint-disable-next-line no-unused-vars -- the resolve has a warning of its own
   { warning: outdated, ...refund }: RefundDocument,
   field: Pick<RefundDocument, 'warning'>,
 ): RefundDocument {

@@ -51,9 +51,9 @@ function rowJson({
   input: order,
   compensatedBy: undoneBy,
   money,
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- it is not stored
+  // oxlint-disable-next-line no-unused-vars -- it is not stored
   waitMs,
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- it is not stored
+  // oxlint-disable-next-line no-unused-vars -- it is not stored
   failedRefunds,
   ...rest
 }: OrderRow): object {

@@ -65,7 +65,7 @@ function topicsOf(
   before: Announced,
 ): Topic[] {
   const { dispute, amountKept } = order.money;
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- a redaction would not erase it from a stored body
+  // oxlint-disable-next-line no-unused-vars -- a redaction would not erase it from a stored body
   const { workflowError, ...data } = documentOfRow(ui, order);
   const topics = separateRefunds(order, refunds).flatMap((reported): Topic | [] => {
     const refund = documentOfReported(order, reported);

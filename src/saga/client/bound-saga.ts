@@ -17,7 +17,7 @@ import type { Submission, Submitted } from './start/submit.ts';
 import type { SagaView } from './views.ts';
 import type { createWorkflowRuntime } from './workflow-runtime.ts';
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the types are invariant in Input, so a list of different sagas needs any
+// oxlint-disable-next-line typescript/no-explicit-any -- the types are invariant in Input, so a list of different sagas needs any
 export type AnyInput = any;
 
 /** Starts, reads and controls the sagas of one definition. */

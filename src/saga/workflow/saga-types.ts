@@ -21,7 +21,7 @@ type StepOutput<Activities, Step> = Step extends { readonly each: unknown }
 
 /** After a mistake in the declaration, the compiler knows no step. That one error is enough. */
 type IfDeclared<Activities, Steps, Type> =
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- only any adds no further errors
+  // oxlint-disable-next-line typescript/no-explicit-any -- only any adds no further errors
   TypedSteps<any, Activities> extends Steps ? any : Type;
 
 type ParallelInputs<Activities, Steps> = {

@@ -174,7 +174,7 @@ use(
   remoteStep(pool, {
     run: (input: { to: string }, { key, signal }) =>
       signal.aborted ? Promise.reject(nothingHappened('busy', 1)) : Promise.resolve({ key, input }),
-    compensate: (booked, { tenant }) => Promise.resolve(use(booked.key, tenant)),
+    compensate: (booked, { tenant }) => Promise.resolve([booked.key, tenant]),
     find: () => Promise.resolve(null),
     settleSeconds: 0,
   }),

@@ -1,5 +1,8 @@
 /** Lists what an entry point offers, from its declaration file. */
-import ts from 'typescript';
+import { getCombinedModifierFlags, isTypeOnlyImportOrExportDeclaration } from 'typescript/ast';
+import type { Declaration } from 'typescript/ast';
+import { ModifierFlags, SymbolFlags } from 'typescript/sync';
+import type * as ts from 'typescript/sync';
 
 export interface Export {
   readonly kind: 'value' | 'type' | 'member';
@@ -11,19 +14,19 @@ export interface Export {
 const DEPENDENCY = /\/node_modules\/(?!@?order-saga\/)/;
 
 export function exportsOf(program: ts.Program, file: string): Export[] {
-  const checker = program.getTypeChecker();
+  const { checker } = program.getProject();
   const source = program.getSourceFile(file);
   const module = source && checker.getSymbolAtLocation(source);
   return (module ? checker.getExportsOfModule(module) : []).flatMap((symbol) => {
-    const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
+    const target = symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     if (checker.isUnknownSymbol(target)) return [];
     const { name } = symbol;
-    const isTypeOnly = symbol.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration) === true;
+    const isTypeOnly = declarationsOf(symbol).some(isTypeOnlyImportOrExportDeclaration);
     const found: Export[] = [];
-    if (target.flags & ts.SymbolFlags.Value && !isTypeOnly) {
+    if (target.flags & SymbolFlags.Value && !isTypeOnly) {
       found.push({ kind: 'value', name });
     }
-    if (target.flags & ts.SymbolFlags.Type) {
+    if (target.flags & SymbolFlags.Type) {
       const members = membersOf(checker.getDeclaredTypeOfSymbol(target));
       found.push({ kind: 'type', name });
       for (const member of members) {
@@ -34,14 +37,20 @@ export function exportsOf(program: ts.Program, file: string): Export[] {
   });
 
   function membersOf(type: ts.Type): ts.Symbol[] {
-    if (type.isUnion()) return type.types.flatMap(membersOf);
-    const isOurs = (node: ts.Declaration): boolean =>
-      !DEPENDENCY.test(node.getSourceFile().fileName) &&
-      !(ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Private);
-    return checker
-      .getPropertiesOfType(type)
-      .filter(
-        ({ name, declarations }) => /^[a-z]/i.test(name) && (declarations?.some(isOurs) ?? true),
+    if (type.isUnionType()) return type.getTypes().flatMap(membersOf);
+    return checker.getPropertiesOfType(type).filter((member) => {
+      const declarations = declarationsOf(member);
+      return (
+        /^[a-z]/i.test(member.name) && (declarations.length === 0 || declarations.some(isOurs))
       );
+    });
+  }
+
+  function declarationsOf({ declarations }: ts.Symbol): Declaration[] {
+    return declarations.flatMap((handle) => handle.resolve(program.getProject()) ?? []);
   }
 }
+
+const isOurs = (node: Declaration): boolean =>
+  !DEPENDENCY.test(node.getSourceFile().fileName) &&
+  !(getCombinedModifierFlags(node) & ModifierFlags.Private);

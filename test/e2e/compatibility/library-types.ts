@@ -1,7 +1,7 @@
 /** Reads a project's installed packages with the TypeScript compiler, as its editor would. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import ts from 'typescript';
+import { API, flattenDiagnosticMessage, ModuleKind, ScriptTarget } from 'typescript/sync';
 import { ROOT } from '../../support/build.ts';
 import { addPackage, libraryProject } from '../upgrade/library-project.ts';
 import type { LibraryProject } from '../upgrade/library-project.ts';
@@ -9,14 +9,6 @@ import { exportsOf } from './exports.ts';
 import type { Export } from './exports.ts';
 
 const PACKAGES = ['@order-saga/core', '@order-saga/client', 'order-saga'];
-
-const OPTIONS: ts.CompilerOptions = {
-  module: ts.ModuleKind.NodeNext,
-  target: ts.ScriptTarget.ES2025,
-  types: ['node'],
-  strict: true,
-  noEmit: true,
-};
 
 export interface PackageExport extends Export {
   /** Such as "@order-saga/core/postgres exports the value migrate". */
@@ -43,21 +35,25 @@ export function libraryTypes(folder: string): LibraryTypes {
   const entries = PACKAGES.filter((name) => existsSync(join(folder, 'node_modules', name))).flatMap(
     (name) => entryPointsOf(folder, name),
   );
-  const own = ts.sys.readDirectory(folder, ['.ts'], ['**/node_modules']);
-  const program = ts.createProgram([...own, ...entries.map(({ file }) => file)], {
-    ...OPTIONS,
+  const own = globSync('**/*.ts', { cwd: folder, exclude: ['**/node_modules'] }).map((file) =>
+    join(folder, file),
+  );
+  using compiler = new API({ cwd: folder });
+  const program = compiler.createProgram([...own, ...entries.map(({ file }) => file)], {
+    module: ModuleKind.NodeNext,
+    target: ScriptTarget.ES2025,
+    types: ['node'],
     typeRoots: [join(dirname(folder), 'node_modules/@types')],
+    strict: true,
+    noEmit: true,
+    allowImportingTsExtensions: true,
   });
   const errorsIn = (file: string): string[] =>
-    ts
-      .getPreEmitDiagnostics(program, program.getSourceFile(file))
-      .map(
-        ({ messageText }) =>
-          `${relative(folder, file)}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
-      );
+    [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)].map(
+      (error) => `${relative(folder, file)}: ${flattenDiagnosticMessage(error, ' ')}`,
+    );
   const packed = program
-    .getSourceFiles()
-    .map(({ fileName }) => fileName)
+    .getSourceFileNames()
     .filter((file) => PACKAGES.some((name) => file.includes(`/node_modules/${name}/dist/`)));
   const exports = entries.flatMap(({ specifier, file }) =>
     exportsOf(program, file).map((one) => ({

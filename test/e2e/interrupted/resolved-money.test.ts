@@ -366,7 +366,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await stickRefund();
       const { refundId, createdAt } = await refund();
       const { rows } = await stack.ordersPool.query<{ key: string }>(
-        // eslint-disable-next-line no-restricted-syntax -- the workflow is stuck, and stays open
+        // oxlint-disable-next-line local/no-record-deletion -- the workflow is stuck, and stays open
         `with lost as (delete from order_refunds where refund_id = $1)
          delete from claims where resource_id = $1 returning idempotency_key as key`,
         [refundId],
@@ -581,7 +581,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await handle.result();
 
       await stack.ordersPool.query(
-        // eslint-disable-next-line no-restricted-syntax -- the workflow has closed, and a restore loses all rows at once
+        // oxlint-disable-next-line local/no-record-deletion -- the workflow has closed, and a restore loses all rows at once
         `with a as (delete from operator_actions where saga_id = $1), b as (delete from persistent_calls where saga_id = $1),
            c as (delete from claims where resource_id = $1), d as (delete from order_payments where order_id = $1)
          delete from orders where order_id = $1`,

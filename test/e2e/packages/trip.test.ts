@@ -55,8 +55,6 @@ describe('@order-saga/core, installed in the trip example,', function () {
     // npm then removes what the example does not need. core.test.ts installs from nothing.
     await copyInstalled(project.folder);
     await installExample(project, 'trip');
-    // Removing `typescript-7` has taken the link to `tsc` with it.
-    await runIn(project.folder, 'npm', 'rebuild', 'typescript');
   });
   afterEach(function () {
     if (this.currentTest?.state === 'failed') process.stderr.write(server?.output() ?? '');

@@ -101,7 +101,7 @@ async function chargeLater(
   return { charge: liveCharge(stored), isPending: stored.state === 'pending', isFirst };
 }
 
-// eslint-disable-next-line @typescript-eslint/no-unused-vars -- the description does not identify a charge
+// oxlint-disable-next-line no-unused-vars -- the description does not identify a charge
 const chargeCall = (key: string, { description, ...request }: ChargeRequest, capture: Capture) => ({
   key,
   request: { operation: capture === 'manual' ? 'authorize' : 'charge', ...request },

@@ -1,12 +1,13 @@
 /**
- * An ESLint rule for the modules of the workflow bundle. A worker loads them once for all workflows, so a value that
+ * The lint rule for the modules of the workflow bundle. A worker loads them once for all workflows, so a value that
  * one of them changes would pass from one order to the next.
  */
+import type { ESTree, Rule } from '@oxlint/plugins';
+
 const MUTATORS =
   /^(?:add|clear|copyWithin|delete|fill|pop|push|reverse|set|shift|sort|splice|unshift)$/;
 
-/** @type {import('eslint').Rule.RuleModule} */
-export const noModuleState = {
+export const noModuleState: Rule = {
   meta: {
     type: 'problem',
     messages: {
@@ -15,7 +16,7 @@ export const noModuleState = {
   },
   create: (context) => ({
     Program(program) {
-      const { variables } = context.sourceCode.scopeManager.acquire(program, true);
+      const variables = context.sourceCode.scopeManager.acquire(program, true)?.variables ?? [];
       for (const { name, references } of variables) {
         for (const { identifier, init } of references) {
           if (!init && isChanged(identifier)) {
@@ -24,21 +25,18 @@ export const noModuleState = {
         }
       }
     },
-    'PropertyDefinition[static=true]:not([readonly=true])'(node) {
-      context.report({ node, messageId: 'shared', data: { name: node.key.name } });
+    PropertyDefinition(node) {
+      if (!node.static || node.readonly) return;
+      const name = context.sourceCode.getText(node.key);
+      context.report({ node, messageId: 'shared', data: { name } });
     },
   }),
 };
 
-/**
- * Whether this use of a value changes it, or a part of it.
- *
- * @param {import('eslint').Rule.Node} node
- * @returns {boolean}
- */
-function isChanged(node) {
+/** Whether this use of a value changes it, or a part of it. */
+function isChanged(node: ESTree.Node): boolean {
   const { parent } = node;
-  switch (parent.type) {
+  switch (parent?.type) {
     case 'AssignmentExpression':
       return parent.left === node;
     case 'UpdateExpression':
@@ -49,9 +47,17 @@ function isChanged(node) {
       return parent.object === node && isChanged(parent);
     case 'CallExpression':
       return parent.callee === node
-        ? MUTATORS.test(node.property?.name ?? '')
-        : parent.arguments[0] === node && parent.callee.property?.name === 'assign';
+        ? MUTATORS.test(methodOf(node))
+        : parent.arguments[0] === node && methodOf(parent.callee) === 'assign';
+    case 'ChainExpression':
+    case 'TSAsExpression':
+      return isChanged(parent);
     default:
-      return ['ChainExpression', 'TSAsExpression'].includes(parent.type) && isChanged(parent);
+      return false;
   }
 }
+
+const methodOf = (callee: ESTree.Node): string =>
+  callee.type === 'MemberExpression' && callee.property.type === 'Identifier'
+    ? callee.property.name
+    : '';
