@@ -7,8 +7,11 @@ describeProject('a project with pnpm, ts-node and the oldest version of each pee
   passes: /All passed/,
 });
 
-describeProject('an ESM project with Vitest that has no @types/pg and installs no peers', {
-  name: 'vitest',
-  install: ({ install }, tarball) => install('--legacy-peer-deps', tarball),
-  passes: /Tests +2 passed \(2\)/,
-});
+describeProject(
+  'a NestJS 12 project with ESM and Vitest that has no @types/pg and installs no peers',
+  {
+    name: 'nest',
+    install: ({ install }, tarball) => install('--legacy-peer-deps', tarball),
+    passes: /Tests +2 passed \(2\)/,
+  },
+);

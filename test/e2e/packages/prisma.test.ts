@@ -9,12 +9,11 @@ import { execute } from '../../support/process.ts';
 
 const SOURCE = join(import.meta.dirname, 'projects/prisma');
 
-describe('@order-saga/core, in a project with Prisma and without `strict`,', function () {
+describe('@order-saga/core, in a project with Prisma 8 and without `strict`,', function () {
   this.timeout(400_000);
   this.bail(true);
   let project: Project;
-  // Prisma would download its engine for migrations, which this project does not use.
-  const offline = { CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: process.execPath };
+  const offline = { DO_NOT_TRACK: '1', NO_UPDATE_NOTIFIER: '1' };
   const npm = (args: string[], env = {}) =>
     execute('npm', args, {
       cwd: project.folder,
@@ -36,7 +35,7 @@ describe('@order-saga/core, in a project with Prisma and without `strict`,', fun
   it('compiles the recipe and a test kit', () => npm(['run', 'build']));
 
   it('commits and rolls back Prisma’s writes with their key, by the manual’s recipe', async () => {
-    const recipe = /^const prismaOn[^]*?^};$/m.exec(
+    const recipe = /^const prismaOn.*$/m.exec(
       await readFile(join(SOURCE, 'src/recipe.ts'), 'utf8'),
     )![0];
     assert.ok((await readFile(join(ROOT, 'docs/library.md'), 'utf8')).includes(recipe));

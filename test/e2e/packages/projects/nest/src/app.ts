@@ -4,7 +4,7 @@ import type { DynamicModule, OnApplicationShutdown, OnModuleInit } from '@nestjs
 import type { Servers } from './servers';
 import { createWorker } from './setup';
 
-export type Temporal = Awaited<ReturnType<typeof createWorker>>;
+type Temporal = Awaited<ReturnType<typeof createWorker>>;
 
 @Controller('seats')
 class SeatsController {

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { applyOnce, compensateOnce } from '@order-saga/core/participant';
 import { migrate } from '@order-saga/core/postgres';
-import { PrismaPg } from '@prisma/adapter-pg';
+import postgres from '@prisma/orm-postgres/runtime';
+import { contractFromJson } from '@prisma/orm-postgres/static';
 import pg from 'pg';
-import { PrismaClient } from './generated/client.js';
+import type { Contract } from './contract.d.ts';
+import contractJson from './contract.json' with { type: 'json' };
 
-const prismaOn = (tx: pg.ClientBase) => {
-  const pool = new pg.Pool();
-  Object.assign(pool, { query: tx.query.bind(tx), connect: () => Promise.resolve(tx) });
-  return new PrismaClient({ adapter: new PrismaPg(pool) });
-};
+const contract = contractFromJson<Contract>(contractJson);
+const prismaOn = (tx: pg.ClientBase) => postgres({ contract, pg: tx as pg.Client });
 
 const pool = new pg.Pool({ connectionString: process.env['DATABASE_URL'] });
 await migrate(pool);
@@ -18,8 +17,8 @@ const count = async () => (await pool.query('select from orgs')).rowCount;
 const step = { key: 'step', owner: 'me', request: {} };
 
 for (const write of [
-  (tx: pg.ClientBase) => prismaOn(tx).orgs.create({ data: { slug: 'a' } }),
-  (tx: pg.ClientBase) => prismaOn(tx).$transaction((db) => db.orgs.create({ data: { slug: 'a' } })),
+  (tx: pg.ClientBase) => prismaOn(tx).orm.public.Org.create({ slug: 'a' }),
+  (tx: pg.ClientBase) => prismaOn(tx).transaction((db) => db.orm.public.Org.create({ slug: 'a' })),
 ]) {
   const failing = applyOnce(pool, step, async (tx) => {
     await write(tx);
@@ -30,12 +29,12 @@ for (const write of [
 }
 
 const create = () =>
-  applyOnce(pool, step, async (tx) => await prismaOn(tx).orgs.create({ data: { slug: 'a' } }));
+  applyOnce(pool, step, async (tx) => await prismaOn(tx).orm.public.Org.create({ slug: 'a' }));
 await Promise.all([create(), create()]);
 assert.equal(await count(), 1);
 
 await compensateOnce(pool, { key: 'undo', owner: 'me', stepKey: 'step' }, async (tx) => {
-  await prismaOn(tx).orgs.delete({ where: { slug: 'a' } });
+  await prismaOn(tx).orm.public.Org.where({ slug: 'a' }).delete();
 });
 assert.equal(await count(), 0);
 await pool.end();

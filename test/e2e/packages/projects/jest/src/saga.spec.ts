@@ -1,10 +1,6 @@
-import type { INestApplication } from '@nestjs/common';
-import { NestFactory } from '@nestjs/core';
 import { reconcileOnce } from '@order-saga/core';
 import { failurePoints } from '@order-saga/core/testing';
 import type { TestKit } from '@order-saga/core/testing';
-import { AppModule } from './app';
-import type { Temporal } from './app';
 import { openServers } from './servers';
 import type { Servers } from './servers';
 import { createKit, createWorker } from './setup';
@@ -29,21 +25,24 @@ describe('the test kit', () => {
 });
 
 describe('the app', () => {
-  let app: INestApplication;
+  let app: Awaited<ReturnType<typeof createWorker>>;
+  let running: Promise<void>;
 
   beforeAll(async () => {
-    app = await NestFactory.create(AppModule.on(servers), { logger: ['error'] });
-    await app.listen(0, '127.0.0.1');
+    app = await createWorker(servers);
+    running = app.worker.run();
   });
-  afterAll(() => app.close());
+  afterAll(async () => {
+    app.worker.shutdown();
+    await running;
+  });
 
   async function book(key: string, isApproved: boolean) {
-    const response = await fetch(`${await app.getUrl()}/seats`, {
-      method: 'POST',
-      headers: { 'idempotency-key': key, 'content-type': 'application/json' },
-      body: JSON.stringify({ isApproved }),
-    });
-    return { ...(await response.json()), code: response.status };
+    const { status, body } = await app.seats.submit(
+      { tenant: 'me', key, route: '/seats', body: { isApproved }, waitSeconds: 60 },
+      (id) => ({ id, isApproved }),
+    );
+    return { ...JSON.parse(body), code: status };
   }
 
   async function workflowOf(id: string) {
@@ -74,9 +73,8 @@ describe('the app', () => {
 
   it('runs the reconciler, and frees a seat after a day without approval', async () => {
     const { id, code } = await book('waits', false);
-    const { seats } = app.get<Temporal>('temporal');
     expect(code).toBe(202);
-    expect(await reconcileOnce([seats], { untouchedSeconds: 0 })).toEqual({ running: 1 });
+    expect(await reconcileOnce([app.seats], { untouchedSeconds: 0 })).toEqual({ running: 1 });
 
     await (await workflowOf(id)).result();
 
