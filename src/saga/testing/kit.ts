@@ -74,7 +74,7 @@ const INNER_FAULTS = {
  * @example
  * const kit = await createTestKit({
  *   saga: tripSaga,
- *   workflowsPath: fileURLToPath(new URL('workflows.js', import.meta.url)),
+ *   workflowsPath: `${import.meta.dirname}/workflows.ts`,
  *   activities: createActivities(pool),
  *   input: (id) => ({ id, hotel: 'Ritz' }),
  *   effects: { hotel: ({ id }) => countBookings(id) },

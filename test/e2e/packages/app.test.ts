@@ -9,15 +9,26 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import packageJson from '../../../package.json' with { type: 'json' };
+import { freePort } from '../../../src/platform/http/free-port.ts';
 import { built, ROOT } from '../../support/build.ts';
 import { assertNoDeadLinks } from '../../support/markdown.ts';
 import { createProject, lintTarball, packApp, runIn } from '../../support/packages.ts';
 import type { Project } from '../../support/packages.ts';
+import { createDatabase } from '../../support/postgres.ts';
+import { startProcess } from '../../support/process.ts';
+import { blocksOf } from '../../support/shell.ts';
 import { itRunsAsInstalled } from './installed-app.ts';
 
 type Packages = Readonly<Record<string, { readonly version: string }>>;
 
 const LOCKED = packagesIn(join(ROOT, 'package-lock.json'));
+
+const EXAMPLE_SERVICES = {
+  'examples/fraud-check/service.ts': 'FRAUD_PORT',
+  'examples/loyalty-points/service.ts': 'POINTS_PORT',
+  'examples/payment-adapter/server.ts': 'PAYMENT_PORT',
+  'examples/stock-table/service.ts': 'STOCK_PORT',
+};
 
 describe('the app, installed from its tarball without install scripts,', function () {
   this.timeout(600_000); // downloads every dependency on a fresh machine
@@ -85,6 +96,24 @@ describe('the app, installed from its tarball without install scripts,', functio
   });
 
   itRunsAsInstalled(() => project);
+
+  it('runs each example service with plain Node, once the manual has copied it', async () => {
+    const [copy = ''] = blocksOf(readFileSync(join(ROOT, 'docs/your-shop.md'), 'utf8'));
+    await runIn(project.folder, 'sh', '-ec', copy);
+    const database = await createDatabase('payment');
+
+    for (const [script, portVariable] of Object.entries(EXAMPLE_SERVICES)) {
+      const env = {
+        [portVariable]: String(await freePort()),
+        PAYMENT_DATABASE_URL: database.url,
+        STOCK_DATABASE_URL: database.url,
+        PAYMENT_TOKEN: 'secret',
+      };
+      const service = startProcess(process.execPath, [script], { cwd: project.folder, env });
+      await service.waitUntil(() => /listening/i.test(service.output())).finally(service.stop);
+    }
+    await database.drop();
+  });
 
   after(() => project.remove());
 });
