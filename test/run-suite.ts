@@ -14,8 +14,8 @@ interface Result {
   readonly failures: string;
 }
 
-/** One more than the cores, because a group spends about half of its time waiting. */
-const JOBS = Number(process.env['TEST_JOBS'] || availableParallelism() + 1);
+/** Twice the cores, because a group spends about half of its time waiting. */
+const JOBS = Number(process.env['TEST_JOBS'] || availableParallelism() * 2);
 if (!Number.isInteger(JOBS) || JOBS < 1) throw new Error('TEST_JOBS must be a positive integer.');
 
 /** Builds the product and runs one suite of `suites.ts`. With options, such as `--grep`, the suite runs in one process. */
@@ -24,7 +24,7 @@ export async function runSuite(suite: string, options: readonly string[]): Promi
   const groups = groupsOf(suite);
   const total = groups.flat().length;
   const env: NodeJS.ProcessEnv = {
-    ...(suite === 'integration' && { TEST_RELEASES: 'ends' }),
+    ...(suite === 'integration' && { TEST_RELEASES: 'last' }),
     ...process.env,
   };
   // The containers have their own build and their own Temporal.

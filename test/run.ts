@@ -22,13 +22,13 @@ const PROGRAMS = new Map<string, () => Promise<unknown>>([
       runInTurn(
         [
           'npm run check',
-          ...suites('quick', 'integration', 'extended', 'faults', 'tutorial', 'deploy'),
-          ...suites('containers', 'stripe', 'schema', 'named'),
+          ...suites('quick', 'integration', 'release', 'extended', 'faults', 'tutorial'),
+          ...suites('deploy', 'containers', 'stripe', 'schema', 'named'),
           'npm run hammer -- ci',
           'npm run hammer -- mutants',
           ...suites('cluster'),
         ],
-        { TEST_SEED: process.env['TEST_SEED'] || 'random', TEST_RELEASES: 'all' },
+        { TEST_SEED: process.env['TEST_SEED'] || 'random' },
       ),
   ],
 ]);

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { isScratchFile } from '../bin/checkout.js';
 
 /** Its restores lock whole tables. On a busy machine, that starves the sagas that it waits for. */
-const NEEDS_QUIET = 'e2e/interrupted/stuck-sagas.model';
+const NEEDS_QUIET = 'e2e/interrupted/stuck-sagas.random';
 
 /**
  * Which test file runs when; README.md, beside this file, explains the tiers. An entry is a file without `.test.ts`, or a folder.
@@ -20,8 +20,6 @@ const SUITES = {
   ],
 
   integration: [
-    // These share the packed library and client.
-    ['e2e/compatibility/library', 'e2e/packages/', 'saga/test-kit'],
     // These share the stack with short timeouts. The last one replaces it halfway.
     [
       'e2e/cancel-and-operator',
@@ -29,9 +27,8 @@ const SUITES = {
       'e2e/interrupted/',
       'e2e/interrupted/killed-processes',
     ],
-    // No stack, but they wait for a real timeout, start processes, put load on the API, or may need Java.
+    // No stack, but they wait for a real timeout, start processes, or put load on the API.
     [
-      'workflows/time-skipping-server',
       'worker/paused-worker',
       'worker/startup',
       'workflows/missing-key',
@@ -56,19 +53,19 @@ const SUITES = {
       'e2e/openapi-examples',
       'e2e/refund-events',
       'e2e/shop-steps',
-      'e2e/hosted-postgres',
-      'e2e/go-live',
-      'e2e/rotated-password',
       'e2e/upgrade/data-folder',
       'e2e/upgrade/stripe-states',
     ],
-    // These have a stack of their own too, and mostly wait.
+    // These share the packed library and client.
+    ['e2e/compatibility/library', 'e2e/packages/'],
+    // These mostly wait.
+    ['saga/backlog'],
     ['e2e/waiting-orders'],
+    ['e2e/interrupted/stuck-sagas.model'],
     ['e2e/stopped-workflow'],
-    ['e2e/rate-limits'],
     ['e2e/upgrade/rolling'],
     // These may rebuild `dist`, so they must not overlap each other.
-    ['cli/processes', 'cli/streams', 'repo/checkout', 'e2e/packages/app'],
+    ['cli/processes', 'cli/streams', 'e2e/packages/app'],
     // These share the stack of `npm start`.
     [
       'e2e/compatibility/release',
@@ -111,7 +108,6 @@ const SUITES = {
     ],
     // The slower tests of the library.
     [
-      'saga/backlog',
       'saga/batched-read',
       'saga/changes/',
       'saga/commit',
@@ -132,7 +128,6 @@ const SUITES = {
       'saga/waits',
       'workflows/head-starts',
       'workflows/shop-steps',
-      'workflows/traced-replay',
     ],
     // Other slow tests, and those that need Linux, git, ps or openssl.
     [
@@ -164,6 +159,22 @@ const SUITES = {
       'services/server',
       'services/service-app',
       'webhooks/public-receiver',
+    ],
+  ],
+
+  // What does not fit into CI's twenty minutes. It has no judge of a mutant.
+  release: [
+    // CI runs the first two for the last release only.
+    ['e2e/upgrade/data-folder'],
+    ['e2e/upgrade/stripe-states', 'e2e/upgrade/library', 'e2e/upgrade/webhook-queue'],
+    ['e2e/rate-limits', 'e2e/hosted-postgres', 'e2e/go-live', 'e2e/rotated-password'],
+    [
+      'e2e/packages/trip',
+      'e2e/packages/jest',
+      'saga/test-kit',
+      'workflows/time-skipping-server',
+      'workflows/traced-replay',
+      'repo/checkout',
     ],
     [NEEDS_QUIET],
   ],
@@ -201,8 +212,6 @@ const SUITES = {
       'e2e/interrupted/races',
       'e2e/traces',
       'saga/test-kit-features',
-      'e2e/upgrade/library',
-      'e2e/upgrade/webhook-queue',
       'e2e/packages/app-from-git',
       'e2e/packages/other-projects',
       'e2e/packages/prisma',

@@ -22,7 +22,7 @@ env:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 75
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
         with:
@@ -63,6 +63,7 @@ jobs:
       matrix:
         script:
           - test -- integration
+          - test -- release
           - test -- extended
           - test -- faults
           - test -- tutorial
@@ -75,7 +76,6 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     env:
-      TEST_RELEASES: all
       TEST_SEED: random
     steps:
       - uses: actions/checkout@v6

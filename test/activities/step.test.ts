@@ -218,8 +218,10 @@ describe('step activities', () => {
     for (const [name, scripted, expected] of rows) {
       it(`${name} is ${expected}`, async () => {
         respond = script(scripted);
+        // After a 429, a compensation waits for its turn for half of its timeout.
+        const options = expected === 'StepLimited' ? { timeoutMs: 6_000 } : {};
 
-        assert.equal(await resultOf(() => run('refundPayment', REFUND)), expected);
+        assert.equal(await resultOf(() => run('refundPayment', REFUND, options)), expected);
       });
     }
   });

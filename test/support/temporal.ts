@@ -16,10 +16,10 @@ const TIME_SKIPPING = [
   'history.timerProcessorMaxTimeShift="1ms"',
 ];
 
-/** Updates visibility at once, and deletes a closed workflow within a second instead of half a minute. */
+/** Updates visibility at once, and deletes a closed workflow without waiting for the queue's next checkpoint. */
 const PROMPT = [
   'history.visibilityProcessorMaxPollRPS=2000',
-  'history.transferProcessorUpdateAckInterval="1s"',
+  'history.transferProcessorEnsureCloseBeforeDelete=false',
 ];
 
 /** Priority and fairness hold within a partition, and each poll picks its partition at random. */

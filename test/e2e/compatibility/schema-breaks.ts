@@ -44,6 +44,8 @@ export async function* schemaBreaks(
   direction: Direction,
   at: string,
 ): AsyncIterable<string> {
+  // Sampling the values of each unchanged schema would take a second for one document.
+  if (isDeepStrictEqual(released, current)) return;
   const [before, after] = [variantsOf(released), variantsOf(current)];
   for (const old of before) {
     const results = await Promise.all(

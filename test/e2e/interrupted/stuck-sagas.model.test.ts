@@ -1,24 +1,10 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import pLimit from 'p-limit';
-import { createRandom } from '../../support/random.ts';
 import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.ts';
-import { runRandomTrial } from '../model/random-sequence.ts';
-import { controlServices } from '../model/services.ts';
+import { startSetting } from '../model/setting.ts';
 import { hasEnded, runTrial, stuckSteps } from '../model/trial.ts';
 import type { Setting, Trial } from '../model/trial.ts';
-import { SEED } from '../../support/seed.ts';
-import { startStack, stopStack } from '../../support/stack.ts';
-import { controlWorkers } from '../model/workers.ts';
-
-const SAGAS = Number(process.env['MODEL_SAGAS'] ?? 40);
-const AT_ONCE = 20;
-
-const SETTINGS = {
-  STEP_TIMEOUT_MS: '2000',
-  ATTENTION_AFTER_SECONDS: '3',
-  RECONCILE_INTERVAL_SECONDS: '1',
-};
+import { stopStack } from '../../support/stack.ts';
 
 /** Temporal shows no sign of dropping a task, which it does after about `ATTENTION_AFTER_SECONDS`. */
 const TASK_EXPIRY_MS = 4_000;
@@ -30,12 +16,7 @@ describe('guarantee: the services and an operator together return money and stoc
   let setting: Setting;
 
   before(async () => {
-    const stack = await startStack(SETTINGS);
-    setting = {
-      stack,
-      services: await controlServices(stack),
-      workers: controlWorkers(stack),
-    };
+    setting = await startSetting();
   });
   after(stopStack);
 
@@ -180,37 +161,6 @@ describe('guarantee: the services and an operator together return money and stoc
         },
       ));
   }
-
-  it('holds through random retries, resolves, resets, terminations, deletions and restores', async function () {
-    this.timeout(Math.ceil(SAGAS / AT_ONCE) * 300_000);
-    const moves = new Set<string>();
-    const failures: string[] = [];
-
-    await pLimit(AT_ONCE).map(Array(SAGAS).keys(), (index) =>
-      runRandomTrial(setting, createRandom(String(SEED), `saga ${index}`), (move) =>
-        moves.add(move),
-      ).catch((error: unknown) => failures.push(`Saga ${index}: ${(error as Error).message}`)),
-    );
-
-    const summary = `${failures.length} of ${SAGAS} sagas failed with TEST_SEED=${SEED}.`;
-    assert.ok(failures.length === 0, [summary, ...failures].join('\n\n'));
-    const required = [
-      'retry',
-      'resolve',
-      'reset',
-      'terminate',
-      'delete',
-      'lose the rows',
-      'stop the workers',
-      'refund in the dashboard',
-      'dispute',
-      'fail the refund',
-    ];
-    assert.deepEqual(
-      required.filter((move) => !moves.has(move)),
-      [],
-    );
-  });
 });
 
 const untilStuck = ({ watchUntil }: Trial, step: string): Promise<void> =>

@@ -28,9 +28,8 @@ const FORMATS: readonly Release[] = [
   LAST_RELEASE,
 ];
 
-/** The releases whose data this run opens. CI's tier sets `TEST_RELEASES=ends` unless the variable is set. */
-export const RELEASES =
-  process.env['TEST_RELEASES'] === 'ends' ? [FORMATS[0]!, LAST_RELEASE] : FORMATS;
+/** The releases whose data this run opens. The suite `integration` sets `TEST_RELEASES=last`. */
+export const RELEASES = process.env['TEST_RELEASES'] === 'last' ? [LAST_RELEASE] : FORMATS;
 
 /** For a hook that may have to install and build a release. */
 export const BUILD_TIMEOUT_MS = 900_000;

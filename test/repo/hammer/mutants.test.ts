@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { LANES } from '../../../hammer/faults/faults.ts';
 import { catcherIn } from '../../../hammer/mutants/judges.ts';
 import type { MochaReport } from '../../../hammer/mutants/judges.ts';
 import { MUTANTS } from '../../../hammer/mutants/mutants.ts';
 import { resultsPage } from '../../../hammer/mutants/results-page.ts';
+import { groupsOf } from '../../suites.ts';
+
+const IN_CI = ['quick', 'integration'].flatMap(groupsOf).flat();
 
 const urlOf = (file: string): URL => new URL(`../../../${file}`, import.meta.url);
 const read = (file: string): string => readFileSync(urlOf(file), 'utf8');
@@ -19,7 +22,11 @@ describe('the mutants', () => {
       }
       if ('tests' in mutant) {
         const { files, grep = '' } = mutant.tests;
-        assert.ok(files.every((file) => existsSync(urlOf(file))));
+        assert.deepEqual(
+          files.filter((file) => !IN_CI.includes(file)),
+          [],
+          'CI must run each test that judges a mutant.',
+        );
         assert.ok(
           files.some((file) => read(file).includes(grep)),
           `No test has "${grep}".`,
