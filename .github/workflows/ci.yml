@@ -105,6 +105,8 @@ jobs:
           create-args: actionlint etcd kubernetes-helm kubernetes-server
       - if: matrix.script == 'test -- deploy'
         run: echo "${{ steps.tools.outputs.environment-path }}/bin" >> "$GITHUB_PATH"
+      - if: matrix.script == 'test -- release'
+        uses: mamba-org/setup-micromamba@v3
       - if: matrix.script == 'test -- extended'
         run: sudo apt-get update && sudo apt-get install --yes pgbouncer
       - run: npm ci

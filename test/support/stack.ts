@@ -114,10 +114,12 @@ export async function stopStack(): Promise<void> {
  * of its own. Stops the previous stack first, so that two never compete for the machine.
  *
  * @param root the folder of the build to start.
+ * @param node the program that runs that build.
  */
 export async function startStack(
   settings: Readonly<Record<string, string>> = {},
   root = ROOT,
+  node = process.execPath,
 ): Promise<RunningStack> {
   await stopStack();
   await built();
@@ -131,7 +133,7 @@ export async function startStack(
   };
   const apiUrl = `http://127.0.0.1:${env['PORT'] ?? ''}`;
   const extra: TestProcess[] = [];
-  let launcher = await launch(env, apiUrl, root);
+  let launcher = await launch(env, apiUrl, root, node);
   const connection = Connection.lazy({
     address: env['TEMPORAL_ADDRESS'] ?? `127.0.0.1:${env['TEMPORAL_PORT'] ?? ''}`,
   });
@@ -292,16 +294,21 @@ async function isServing(client: Client): Promise<boolean> {
   );
 }
 
-function launch(env: Record<string, string>, apiUrl: string, cwd = ROOT): Promise<TestProcess> {
+function launch(
+  env: Record<string, string>,
+  apiUrl: string,
+  cwd = ROOT,
+  node = process.execPath,
+): Promise<TestProcess> {
   // The builds of the oldest data formats have only the second path.
   const script = existsSync(join(cwd, 'dist/launcher/start.js'))
     ? 'dist/launcher/start.js'
     : 'dist/embedded/start.js';
-  return untilReady(run(script, env, cwd), apiUrl);
+  return untilReady(startProcess(node, [script], { cwd, env }), apiUrl);
 }
 
-const run = (script: string, env: Record<string, string>, cwd = ROOT): TestProcess =>
-  startProcess(process.execPath, [script], { cwd, env });
+const run = (script: string, env: Record<string, string>): TestProcess =>
+  startProcess(process.execPath, [script], { cwd: ROOT, env });
 
 async function untilReady(started: TestProcess, apiUrl: string): Promise<TestProcess> {
   await started.waitUntil(() => isUp(`${apiUrl}/readyz`));

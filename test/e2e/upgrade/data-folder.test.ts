@@ -18,6 +18,7 @@ import {
   stageFirstRuns,
 } from './first-format.ts';
 import type { FirstRuns } from './first-format.ts';
+import { nodeFor } from './older-node.ts';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.ts';
 import { lacksChanges, scenariosOf, settingsOf } from './scenarios.ts';
 import { assertBacklogEnds, BACKLOG_UNITS, stageBacklog } from './staged-backlog.ts';
@@ -50,7 +51,11 @@ for (const release of RELEASES) {
       this.timeout(BUILD_TIMEOUT_MS);
       const root = await releasedBuild(release);
       shop = await startShop(release);
-      stack = await startStack({ ...settingsOf(release), ...shop.env, SPLIT_ROLES: 'off' }, root);
+      stack = await startStack(
+        { ...settingsOf(release), ...shop.env, SPLIT_ROLES: 'off' },
+        root,
+        await nodeFor(release),
+      );
       const clients =
         release.format >= 9 ? ['bin/order-saga.js', 'clients'] : ['dist/clients/main.js'];
       const args = [...clients, 'add', 'acme'];

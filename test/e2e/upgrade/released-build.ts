@@ -11,6 +11,8 @@ export interface Release {
   /** The number of its data format. */
   readonly format: number;
   readonly commit: string;
+  /** A major version of Node, if the release finishes no order on today's. */
+  readonly node?: number;
 }
 
 export const LAST_RELEASE: Release = { format: 9, commit: 'a7e0a208' };
@@ -18,7 +20,7 @@ export const LAST_RELEASE: Release = { format: 9, commit: 'a7e0a208' };
 /** One release for each data format, oldest first. */
 const FORMATS: readonly Release[] = [
   { format: 1, commit: 'de654b5' },
-  { format: 2, commit: 'dd6131c' },
+  { format: 2, commit: 'dd6131c', node: 22 },
   { format: 3, commit: 'e5bd038' },
   { format: 4, commit: '75c3d551' },
   { format: 5, commit: 'a194c112' },

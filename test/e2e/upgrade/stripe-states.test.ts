@@ -4,6 +4,7 @@ import type { FakeStripe } from '../../support/fake-stripe/server.ts';
 import type { OrderDocument } from '../../../src/orders/documents.ts';
 import { createOrderReader } from '../../../src/orders/store/orders.ts';
 import { ORDER } from '../../faults/orders.ts';
+import { stackOf } from '../../support/launched-stack.ts';
 import { ended } from '../../support/money.ts';
 import { LIMITS } from '../../support/orders.ts';
 import { place } from '../../support/placed.ts';
@@ -11,6 +12,7 @@ import { unreplayable } from '../../support/replay.ts';
 import { startStack, stopStack } from '../../support/stack.ts';
 import type { RunningStack } from '../../support/stack.ts';
 import { until } from '../../support/until.ts';
+import { probe } from '../../support/wire.ts';
 import { BUILD_TIMEOUT_MS, releasedBuild, RELEASES } from './released-build.ts';
 import { requestRefund } from './staged-refunds.ts';
 
@@ -113,7 +115,9 @@ for (const release of RELEASES.filter(({ format }) => format >= 5)) {
 
     /** Stripe sends no webhook here, so a read of the payment shows the change to the payment service. */
     async function untilRead(orderId: string, shows: (order: OrderDocument) => boolean) {
-      await stack.payment.json(`/charges/${encodeURIComponent(`${orderId}:pay`)}`);
+      const { env } = await stackOf(stack.env['DATA_DIR']!);
+      const payment = probe(env['PAYMENT_URL']!, env['PAYMENT_TOKEN']);
+      await payment.json(`/charges/${encodeURIComponent(`${orderId}:pay`)}`);
       await until(async () => shows(await read(orderId)));
     }
   });
