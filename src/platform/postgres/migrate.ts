@@ -127,13 +127,27 @@ async function migrationsOf(
       ({ table, column }) => table === FIRST_TABLES[name] && column === FIRST_COLUMNS[name],
     );
   const isLater = hasTable(own) || (!isPresent(database) && hasTable('schema_versions'));
+  const hasService = isPresent('payment') || isPresent('inventory');
   return {
     folder: new URL(`../../../migrations/${database}`, import.meta.url),
     table: isLater ? own : 'schema_versions',
-    ...((isPresent('payment') || isPresent('inventory')) && { edit: shareKeysTable }),
+    edit: (script) => displaceAutovacuum(hasService ? shareKeysTable(script) : script),
   };
 }
 
 /** Both services define this table alike, and share it in one schema. Released files cannot change. */
 const shareKeysTable = (script: string): string =>
   script.replace(/(?<=create table )(?=idempotency_keys )/, 'if not exists ');
+
+/** The tables that a script locks in a loop of short tries. */
+const LOCK_LOOP = /\bloop\s+begin\s+lock table (\w+(?:, \w+)*)/;
+
+/**
+ * Autovacuum yields only to a session that has waited for `deadlock_timeout`, which those tries never do. This lock
+ * waits that long, and blocks no read or write.
+ */
+function displaceAutovacuum(script: string): string {
+  const tables = LOCK_LOOP.exec(script)?.[1];
+  if (tables === undefined) return script;
+  return `lock table ${tables} in share update exclusive mode;\n${script}`;
+}
