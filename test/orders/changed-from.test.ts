@@ -221,6 +221,23 @@ describe('the filter changedFrom', () => {
     assert.ok(pages < 100, `${pages} pages`);
   });
 
+  it('fetches only the orders of its page after a bulk change', async () => {
+    await database.pool.query(`
+      alter table orders disable trigger search_on_insert_or_delete;
+      insert into orders (order_id, tenant, workflow_id, amount_minor, currency, items, payment_method, status, decision, created_at, updated_at)
+      select 'ORD-' || md5(n::text), 'demo', n, 1, 'JPY', '[]', 'pm_ok', 'confirmed', 'keep', timestamptz '2019-01-01Z' + n * interval '1 minute', now()
+      from generate_series(1, 10000) as n;
+      analyze`);
+    const filter = { tenant: 'demo', status: 'confirmed', changedFrom: second(0) } as const;
+
+    const pages = await pagesRead(database.pool, (pool) =>
+      createOrderLists(pool, LIMITS).page(filter, undefined, 10),
+    );
+
+    assert.equal(new Set(await list(filter.changedFrom, filter, 2_000)).size, 10_000);
+    assert.ok(pages < 500, `${pages} pages`);
+  });
+
   it('finds what a role writes that got its grants before the migration', async () => {
     const role = `shop_${randomUUID().slice(0, 8)}`;
     await downgrade();

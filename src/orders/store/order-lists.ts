@@ -58,8 +58,13 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
     return tenants.flatMap((row) => keys.map((key) => orderWorkflowId(row.tenant, key)));
   }
 
-  async function rowsOf({ q, search, tenant }: ListFilter, values: readonly unknown[]) {
-    if (q === undefined && search === undefined) return pool.query<ListRow>(sql.page, [...values]);
+  async function rowsOf(fields: ListFilter, values: readonly unknown[], isOfChanges: boolean) {
+    const { q, search, tenant, userId, reference, attention } = fields;
+    if (q === undefined && search === undefined) {
+      // These filters leave few orders, which Postgres finds faster than it walks through the changes.
+      const isNarrow = userId !== undefined || reference !== undefined || attention === true;
+      return pool.query<ListRow>(isOfChanges && !isNarrow ? sql.changed : sql.page, [...values]);
+    }
     // An order's id may come in any case, as it may in a URL.
     const orderId = q?.toLowerCase().replace(/^ord-/, 'ORD-');
     const withQ = [...values, q, orderId, await workflowIds(q === undefined ? [] : [q], tenant)];
@@ -79,7 +84,7 @@ export function createOrderLists(pool: pg.Pool, limits: Limits) {
     const { tenant, status, userId, reference, createdFrom, createdBefore, attention } = fields;
     const filter = [tenant, status, userId, reference, createdFrom, createdBefore];
     const values = [...filter, after?.createdAtUs, after?.orderId, count, attention, changedFrom];
-    return (await rowsOf(fields, values)).rows;
+    return (await rowsOf(fields, values, changedFrom !== undefined)).rows;
   }
 
   /**
@@ -131,9 +136,9 @@ const IN_RANGE = `($1::text is null or o.tenant = $1)
 
 /** The orders from before $11 that have changed since. The table lacks the steps of an order's first minute. */
 const CHANGED = `
-  select o.order_id from order_change_times o where o.changed_at >= $11 and o.created_at < $11 and ${IN_RANGE}
+  select o.created_at, o.order_id from order_change_times o where o.changed_at >= $11 and o.created_at < $11 and ${IN_RANGE}
   union
-  select o.order_id from orders o
+  select o.created_at, o.order_id from orders o
   where o.updated_at >= $11 and o.created_at < $11 and o.created_at >= $11 - interval '1 minute' and ${IN_RANGE}`;
 
 /** Postgres plans each call with its values, so it drops the null conditions and picks an index for the rest. */
@@ -141,19 +146,20 @@ const FILTERED = `from orders o
   where ${IN_RANGE}
     and ($2::text is null or o.status = $2)
     and ($3::text is null or o.user_id = $3)
-    and ($4::text is null or o.reference = $4)
-    and ($11::timestamptz is null or o.order_id = any(array(${CHANGED})))`;
+    and ($4::text is null or o.reference = $4)`;
 
 const NEWEST = 'order by o.created_at desc, o.order_id desc limit $9';
 
 function statementsFor(
   limits: Limits,
-): Readonly<Record<'page' | 'exact' | 'found', string> & { list: ListSql }> {
+): Readonly<Record<'page' | 'changed' | 'exact' | 'found', string> & { list: ListSql }> {
   const columns = `${orderColumns(limits)}, (extract(epoch from o.created_at) * 1000000)::bigint as created_at_us`;
   // With the ids in an array, Postgres reads these few orders by their key and sorts them.
-  const filtered = `${FILTERED}
+  const matching = `${FILTERED}
     and ($10::boolean is not true or o.order_id = any(array(table needing)))
     and ($10 is not false or o.order_id not in (table needing))`;
+  const filtered = `${matching}
+    and ($11::timestamptz is null or o.order_id = any(array(select order_id from (${CHANGED}) c)))`;
   const needing = `needing as (select order_id from ${attentionCases(limits)})`;
   const withQ = `${filtered} and ($12::text is null
     or o.reference = $12 or o.user_id = $12 or o.order_id = $13 or o.workflow_id = any($14::text[]))`;
@@ -163,6 +169,12 @@ function statementsFor(
       with ${needing} select ${columns} ${withQ}
         and (o.order_id = any($15::text[]) or o.workflow_id = any($16::text[])) ${NEWEST}`,
     page: `with ${needing} select ${columns} ${filtered} ${NEWEST}`,
+    // Each "offset 0" keeps the planner to this loop, which fetches orders only until the page is full.
+    changed: `
+      with ${needing} select ${columns}
+      from (${CHANGED} order by created_at desc, order_id desc offset 0) c,
+        lateral (select o.* ${matching} and o.order_id = c.order_id offset 0) o
+      order by c.created_at desc, c.order_id desc limit $9`,
     // Each branch reads at most a page from its own index. One condition with "or" would sort all of a user's orders.
     exact: `
       with ${needing}, found as materialized (
