@@ -48,7 +48,7 @@ type SuccessCheck =
       readonly isDone: (body: Body) => boolean;
       /** What `isDone` checks, for the error message. */
       readonly needs?: string;
-      /** Whether a 201 that reports an error, a failure or a wait is an unknown outcome. */
+      /** Whether a 201 with an error, or with a state that is no known success, is an unknown outcome. */
       readonly checksState?: boolean;
     }
   | {
@@ -139,7 +139,8 @@ function flawOfSuccess(
   if ('flawOf' in call) return call.flawOf(response);
   const { status, body = {}, flaw } = response;
   if (!call.isDone(body)) return flaw ?? `it lacks ${call.needs ?? 'a field of the contract'}`;
-  if (isApplied(response, call)) return call.checksState ? contradictionIn(body) : undefined;
+  const contradiction = call.checksState ? contradictionIn(response, call) : undefined;
+  if (contradiction !== undefined || isApplied(response, call)) return contradiction;
   if (status !== 200 && status !== 203) return flaw ?? 'a success has the status 200 or 201';
   return flaw ?? 'it does not name the key or the order, or reports another state than success';
 }

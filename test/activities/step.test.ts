@@ -272,7 +272,34 @@ describe('step activities', () => {
     [{ success: false }, 'StepUnknown'],
     [{ error: 'card_expired' }, 'StepUnknown'],
     [{ error: { code: 7 } }, 'StepUnknown'],
-    [{ status: 'authorized' }, 'done'],
+    ...[
+      'refused',
+      'rejected',
+      'canceled',
+      'error',
+      'requires_action',
+      'out_of_stock',
+      'voided',
+      'nope',
+      '',
+      false,
+      402,
+    ].map((status) => [{ status }, 'StepUnknown'] as const),
+    [{ status: 'succeeded', state: 'blocked' }, 'StepUnknown'],
+    ...[
+      'authorized',
+      'Authorised',
+      'requires_capture',
+      'submitted_for_settlement',
+      'accepted',
+      'active',
+      'allocated',
+      'returned',
+      'already-paid',
+      true,
+      201,
+      null,
+    ].map((status) => [{ status }, 'done'] as const),
     [{ state: 'held', success: true }, 'done'],
     [{ error: null }, 'done'],
     [{ error: [] }, 'done'],
@@ -294,6 +321,38 @@ describe('step activities', () => {
       }
     });
   }
+
+  it('takes "refunded" and "released" as a success only of a refund or a return', async () => {
+    for (const status of ['refunded', 'released']) {
+      respond = script({ status: 201, body: { ...DONE.body, refundKey: REFUND.key, status } });
+
+      const results = [
+        await resultOf(() => run('chargePayment', CHARGE)),
+        await resultOf(() => run('reserveInventory', RESERVATION)),
+        await resultOf(() => run('refundAmount', { ...REFUND, amountMinor: 1_000 })),
+        await resultOf(() =>
+          run('releaseInventory', { ...RESERVATION, reservationKey: RESERVATION.key }),
+        ),
+      ];
+
+      assert.deepEqual(results, ['StepUnknown', 'StepUnknown', 'done', 'done']);
+    }
+  });
+
+  it('names an unknown state and the way out, but no free text', async () => {
+    const messageFor = async (status: number, state: string) => {
+      respond = script({ status, body: { ...DONE.body, state } });
+      return (await failureOf(() => run('chargePayment', CHARGE))).message;
+    };
+
+    for (const status of [200, 201]) {
+      assert.match(
+        await messageFor(status, 'refused'),
+        /its "state" is refused.*rejection needs its documented problem type.*success needs no "state"/,
+      );
+    }
+    assert.doesNotMatch(await messageFor(201, 'The card of Ada has expired'), /ada/i);
+  });
 
   it('accepts a 200 for a reservation only if it names the key or the order', async () => {
     for (const [scripted, expected] of [

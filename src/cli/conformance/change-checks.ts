@@ -50,7 +50,7 @@ export function changeChecks(
       const expected = [`api compensation ${amount - part} succeeded`];
       await calls.charge(order);
       if (part > 0) {
-        assertFields(await calls.refund(order, part), 201, {});
+        assertFields(await calls.refund(order, part), 201, {}, '/refunds');
         expected.push(`api ${calls.refundKeyOf(order)} ${part} succeeded`);
       }
       await compensate(order);

@@ -57,13 +57,19 @@ export function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
   };
 }
 
-export function assertFields(response: ServiceResponse, status: number, fields: Body): void {
+/** @param path the end of the call's path, which decides the states that are a success. */
+export function assertFields(
+  response: ServiceResponse,
+  status: number,
+  fields: Body,
+  path = '/charges',
+): void {
   const message = `expected ${status} with ${JSON.stringify(fields)}, but ${textOf(response)}`;
   assert.equal(response.status, status, message);
   for (const [name, value] of Object.entries(fields)) {
     assert.equal(response.body?.[name], value, message);
   }
-  if (status === 201) assertConsistent(response);
+  if (status === 201) assertConsistent(response, { path });
 }
 
 export function assertOutcome(response: ServiceResponse, outcome: string): void {

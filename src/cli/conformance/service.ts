@@ -33,18 +33,17 @@ export interface StepResponse extends ServiceResponse {
 /** Reads a forward call's response as the worker does. @throws Error for a success that contradicts itself. */
 export function stepResponseOf(
   response: ServiceResponse,
-  call: { readonly key: string; readonly body: Body },
+  call: { readonly path: string; readonly key: string; readonly body: Body },
   { checksState }: Contract['step'],
 ): StepResponse {
-  if (!isApplied(response, call)) return { ...response, isApplied: false };
-  if (checksState) assertConsistent(response);
-  return { ...response, isApplied: true };
+  if (checksState) assertConsistent(response, call);
+  return { ...response, isApplied: isApplied(response, call) };
 }
 
-export function assertConsistent({ status, body = {} }: ServiceResponse): void {
-  const flaw = contradictionIn(body);
+export function assertConsistent(response: ServiceResponse, call: { readonly path: string }): void {
+  const flaw = contradictionIn(response, call);
   if (flaw !== undefined)
-    throw new Error(`its ${status} does not confirm the call, because ${flaw}`);
+    throw new Error(`its ${response.status} does not confirm the call, because ${flaw}`);
 }
 
 export type ServiceUnderCheck = ReturnType<typeof createCaller>;

@@ -3,9 +3,28 @@ import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { isDefiniteProblem, isDefiniteStatus } from '../../domain/rejections.ts';
 import type { Body, ServiceResponse } from './response.ts';
 
-/** Values of a `status` or `state` field that agree with a success. */
-const SUCCESS =
-  /^(?:already[-_])?(?:ok|success(?:ful)?|succeeded|done|completed?|confirmed|created|approved|charged|captured|paid|settled|reserved|20[01])$/i;
+/** Values of a `status` or `state` field that agree with a success. Any other word may be a decline. */
+const SUCCESSES: readonly string[] = [
+  ...['ok', 'success', 'successful', 'succeeded', 'done', 'complete', 'completed', 'confirmed'],
+  ...['created', 'accepted', 'approved', 'active', 'true', '200', '201'],
+  ...['authorized', 'authorised', 'held', 'requires_capture', 'submitted_for_settlement'],
+  ...['charged', 'captured', 'paid', 'settled', 'reserved', 'allocated', 'returned'],
+];
+
+/** These are a success only of a refund or a return. After a charge or a reservation, they say that it is gone. */
+const GIVEN_BACK: readonly string[] = ['refunded', 'released', 'restocked'];
+
+interface ForwardCall {
+  readonly path: string;
+  readonly key: string;
+  readonly body: Body;
+}
+
+function isSuccess(value: unknown, { path }: Pick<ForwardCall, 'path'>): boolean {
+  const word = textOf(value ?? 'ok').replace(/^already[-_]/, '');
+  const givesBack = path.endsWith('/refunds') || path.endsWith('/returns');
+  return SUCCESSES.includes(word) || (givesBack && GIVEN_BACK.includes(word));
+}
 
 /**
  * Whether a forward call has taken effect. The caller still checks the fields that its contract requires.
@@ -13,38 +32,42 @@ const SUCCESS =
  * 201 says so by itself. A repeated call may get 200, or 203 through a proxy. But so may a maintenance page, so that
  * body has to name the call, and must not contradict it.
  */
-export function isApplied(
-  { status, body }: ServiceResponse,
-  call: { readonly key: string; readonly body: Body },
-): boolean {
+export function isApplied({ status, body }: ServiceResponse, call: ForwardCall): boolean {
   if (body === undefined) return false;
   if (status !== 200 && status !== 203) return status === 201;
   const agrees = (name: string): boolean =>
     textOf(body[name] ?? call.body[name]) === textOf(call.body[name] ?? body[name]);
   const namesCall = Object.values(body).includes(call.key) || typeof body['orderId'] === 'string';
-  const states = [body['status'], body['state'], body['outcome']].map((one) => textOf(one ?? 'ok'));
   return (
     namesCall &&
     ['orderId', 'currency'].every(agrees) &&
-    states.every((state) => SUCCESS.test(state)) &&
+    ['status', 'state', 'outcome'].every((name) => isSuccess(body[name], call)) &&
     !body['error'] &&
     body['success'] !== false
   );
 }
 
-/** Values of a `status` or `state` field that contradict a 201. */
-const NOT_APPLIED = /^(?:failed|declined|pending)$/;
-
 /**
  * Why a success of the payment or the inventory service contradicts itself, or undefined if it does not. Some
  * frameworks return 201 for every POST, whatever the handler has decided.
  */
-export function contradictionIn(body: Body): string | undefined {
+export function contradictionIn(
+  { status, body = {} }: ServiceResponse,
+  call: Pick<ForwardCall, 'path'>,
+): string | undefined {
+  if (![200, 201, 203].includes(status)) return undefined;
   if (!isEmpty(body['error'])) return 'it has an "error"';
   if (body['success'] === false) return 'its "success" is false';
-  const name = ['status', 'state'].find((one) => NOT_APPLIED.test(textOf(body[one])));
-  return name && `its "${name}" is ${textOf(body[name])}`;
+  const name = ['status', 'state'].find((one) => !isSuccess(body[one], call));
+  return (
+    name &&
+    `its "${name}" is ${wordOf(body[name])}, which is not a known success. A rejection needs its documented problem type, and a success needs no "${name}"`
+  );
 }
+
+/** The message goes into a workflow history, so it must not hold a service's free text. */
+const wordOf = (value: unknown): string =>
+  /^[\w.:-]{1,64}$/.test(textOf(value)) ? textOf(value) : 'something other than one word';
 
 /** PHP sends `[]` in place of no error, and Go `{ code: 0, message: "" }`. */
 const isEmpty = (value: unknown): boolean =>

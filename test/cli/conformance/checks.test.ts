@@ -72,7 +72,7 @@ describe('conformance', () => {
     it(`names the field that contradicts a 201 of the ${name} service`, async () => {
       const service = await startService(name, (deps) =>
         build(deps).addHook('onSend', (_request, { statusCode }, body: string) =>
-          Promise.resolve(statusCode === 201 ? body.replace('{', '{"state":"pending",') : body),
+          Promise.resolve(statusCode === 201 ? body.replace('{', '{"state":"refused",') : body),
         ),
       );
       try {
@@ -81,7 +81,7 @@ describe('conformance', () => {
         const [finding] = await findingsOf(service.port, CONTRACTS[name], ['step']);
 
         assert.equal(finding!.isKept, false);
-        assert.match(finding!.seen!, /its "state" is pending/);
+        assert.match(finding!.seen!, /its "state" is refused/);
       } finally {
         await service.stop();
       }
