@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { callChecks } from '../../src/cli/doctor/call-checks.ts';
 import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
 import { parseConfig } from '../../src/platform/config.ts';
+import { onDatabases } from '../support/doctor.ts';
 import { createDatabase } from '../support/postgres.ts';
 import type { TestDatabase } from '../support/postgres.ts';
 
@@ -40,7 +41,7 @@ describe('doctor, in the orders database,', () => {
     }
 
     const findings = async (): Promise<string[]> =>
-      (await callChecks(parseConfig({ DATABASE_URL: database.url }))).map(
+      (await onDatabases(parseConfig({ DATABASE_URL: database.url }), callChecks)).map(
         ({ state, name, detail }) => `${state} ${name}: ${detail.replace(/, of ORD-\w+/, '')}`,
       );
 
@@ -91,7 +92,9 @@ describe('doctor, in the orders database,', () => {
 
   describe('on space,', () => {
     async function finding(url = database.url): Promise<string> {
-      const [check] = await Promise.all(spaceChecks(parseConfig({ DATABASE_URL: url })));
+      const [check] = await onDatabases(parseConfig({ DATABASE_URL: url }), (databases) =>
+        Promise.all(spaceChecks(databases)),
+      );
       return `${check!.state}: ${check!.detail}`;
     }
 

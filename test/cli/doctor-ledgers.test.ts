@@ -5,6 +5,7 @@ import { responseOf } from '../../src/orders/responses.ts';
 import { parseConfig } from '../../src/platform/config.ts';
 import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.ts';
 import { orderSaga } from '../../src/workflows/order-saga.ts';
+import { onDatabases } from '../support/doctor.ts';
 import { startServer } from '../support/local-server.ts';
 import { anInput, orderStore, PLAN } from '../support/orders.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -57,7 +58,9 @@ describe('doctor, on the ledgers,', () => {
     const config = parseConfig(env);
     const reading = readProvider(config.payment);
     await Promise.allSettled([reading]);
-    const checks = await ledgerChecks(config, reading).finally(close);
+    const checks = await onDatabases(config, (databases) =>
+      ledgerChecks(config, databases, reading),
+    ).finally(close);
     return checks.map(({ state, name, detail }) => `${state} ${name} ${detail}`).join('\n');
   }
 

@@ -15,6 +15,7 @@ import { migrate } from '../../src/platform/postgres/migrate.ts';
 import { buildInventoryApp } from '../../src/services/inventory/app.ts';
 import { buildAdapterApp } from '../../src/services/payment/adapter/app.ts';
 import { buildPaymentApp } from '../../src/services/payment/app.ts';
+import { onDatabases } from '../support/doctor.ts';
 import { ROOT } from '../support/build.ts';
 import { startServer } from '../support/local-server.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -55,7 +56,7 @@ describe('doctor', () => {
     };
 
     await migrate('orders', eucJp);
-    const checks = await encodingChecks(parseConfig(urls)).finally(drop);
+    const checks = await onDatabases(parseConfig(urls), encodingChecks).finally(drop);
 
     assert.deepEqual(
       checks.map(({ state, name, detail }) => `${state} ${name} ${detail.split(',')[0]!}`),

@@ -3,6 +3,7 @@ import { chmod, rm } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
 import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
 import { parseConfig } from '../../src/platform/config.ts';
+import { onDatabases } from '../support/doctor.ts';
 import { temporaryFolder } from '../support/cleanup.ts';
 import { ended } from '../support/money.ts';
 import { until } from '../support/until.ts';
@@ -42,11 +43,13 @@ describe('faults: a disk is full', () => {
 
   it('fails the check of doctor until there is space again', async () => {
     const config = parseConfig({ PAYMENT_DATABASE_URL: payment.server.url() });
+    const checkSpace = () =>
+      onDatabases(config, (databases) => Promise.all(spaceChecks(databases)));
 
     await payment.fill();
-    const [full] = await Promise.all(spaceChecks(config));
+    const [full] = await checkSpace();
     await payment.free();
-    const [freed] = await Promise.all(spaceChecks(config));
+    const [freed] = await checkSpace();
 
     assert.deepEqual([full?.state, freed?.state], ['fail', 'ok']);
     assert.match(full!.detail, /a write that needs new space fails: .*could not extend file/);

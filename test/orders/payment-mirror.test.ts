@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { unpaidResolveChecks } from '../../src/cli/doctor/unpaid-resolves.ts';
+import { unpaidResolveCheck } from '../../src/cli/doctor/unpaid-resolves.ts';
 import { moneyStatement } from '../../src/domain/money-statement.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
 import { documentOfRow } from '../../src/orders/documents.ts';
@@ -21,6 +21,7 @@ import { createLogger } from '../../src/platform/logger.ts';
 import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.ts';
 import { renderBody } from '../../src/webhooks/event-body.ts';
 import type { PendingDelivery, Query } from '../../src/webhooks/queue.ts';
+import { onDatabases } from '../support/doctor.ts';
 import { startServer } from '../support/local-server.ts';
 import { anOrder, NO_HOLDS } from '../support/orders.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -593,9 +594,11 @@ describe('the payment mirror of an order of ¥1,000', () => {
         response.end(JSON.stringify(ledger)),
       );
       const config = parseConfig({ DATABASE_URL: database.url, PAYMENT_URL: server.url });
-      const [found] = await unpaidResolveChecks(config).finally(server.close);
-      const isNamed = found!.detail.includes(id);
-      assert.equal(found!.state, isNamed ? 'warn' : 'ok');
+      const found = await onDatabases(config, (databases) =>
+        unpaidResolveCheck(config, databases),
+      ).finally(server.close);
+      const isNamed = found.detail.includes(id);
+      assert.equal(found.state, isNamed ? 'warn' : 'ok');
       return [(await read(id)).hasUnpaidResolve === true, isNamed];
     }
 

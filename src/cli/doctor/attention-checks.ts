@@ -2,7 +2,7 @@ import type { AttentionCount } from '../../orders/store/orders.ts';
 import type { Config } from '../../platform/config.ts';
 import { check, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
-import { NO_DATABASE, readOrders } from './orders-database.ts';
+import type { Databases } from './databases.ts';
 
 /** This threshold is the same as in the alert PaymentSweepBehind. */
 const MAX_FEED_LAG_SECONDS = 900;
@@ -13,20 +13,17 @@ const UNREADABLE_DAYS = 7;
 const NONE = ok('none needs an operator');
 
 /** Reports the orders and the stuck refunds that need an operator. */
-export function attentionChecks(config: Config): readonly Promise<Check>[] {
-  const { databaseUrl } = config;
-  const counts =
-    databaseUrl === undefined
-      ? undefined
-      : readOrders(config, (reader) => reader.countByAttention());
+export function attentionChecks(
+  config: Config,
+  { readOrders }: Databases,
+): readonly Promise<Check>[] {
+  const counts = readOrders((reader) => reader.countByAttention());
   const checks = Object.entries({ orders: ofOrders, refunds: ofRefunds }).map(([name, resultOf]) =>
-    check(name, 'See "schema of orders".', async () =>
-      counts === undefined ? NO_DATABASE : resultOf(await counts),
-    ),
+    check(name, 'See "schema of orders".', async () => resultOf(await counts)),
   );
-  if (databaseUrl === undefined || !config.payments.capabilities.includes('changes')) return checks;
+  if (!config.payments.capabilities.includes('changes')) return checks;
   const feed = check('payment sweep', 'See "schema of orders".', () =>
-    readOrders(config, async (reader) =>
+    readOrders(async (reader) =>
       ofFeed(
         (await reader.mirrorHealth()).lagSeconds,
         await reader.withUnreadablePayment(UNREADABLE_DAYS),

@@ -1,12 +1,11 @@
 /** Finds a service that passes its health check, but fails the calls of open orders. */
 import { readFailingCalls } from '../../orders/store/open-work.ts';
 import type { FailingOrder } from '../../orders/store/open-work.ts';
-import type { Config } from '../../platform/config.ts';
 import { shellWord } from '../../util/shell-word.ts';
 import { plain } from '../terminal.ts';
 import { check, fail, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
-import { NO_DATABASE, readOrders } from './orders-database.ts';
+import type { Databases } from './databases.ts';
 
 /** With fewer orders, the cause may lie in an order and not in the service. */
 const LEAST_ORDERS = 3;
@@ -15,11 +14,10 @@ const LEAST_ORDERS = 3;
 const LEAST_MS = 10_000;
 
 /** One line for each service with failing calls, or one line that says that there is none. */
-export async function callChecks(config: Config): Promise<readonly Check[]> {
+export async function callChecks(databases: Databases): Promise<readonly Check[]> {
   let calls: readonly FailingOrder[] = [];
   const read = await check('calls', 'See "schema of orders".', async () => {
-    if (config.databaseUrl === undefined) return NO_DATABASE;
-    calls = await readOrders(config, (_reader, pool) => readFailingCalls(pool));
+    calls = await databases.readOrders((_reader, pool) => readFailingCalls(pool));
     return ok('none is failing for an open order');
   });
   if (calls.length === 0) return [read];

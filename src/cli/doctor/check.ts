@@ -7,6 +7,8 @@ export interface Check {
   readonly detail: string;
   /** What to do, if anything. */
   readonly todo?: string;
+  /** The report leaves it out. */
+  readonly isSkipped?: true;
 }
 
 export type Result = Omit<Check, 'name'>;
@@ -14,6 +16,9 @@ export type Result = Omit<Check, 'name'>;
 export const ok = (detail: string): Result => ({ state: 'ok', detail });
 export const warn = (detail: string, todo: string): Result => ({ state: 'warn', detail, todo });
 export const fail = (detail: string, todo: string): Result => ({ state: 'fail', detail, todo });
+
+/** Thrown if a check cannot run, for a reason that another line of the report gives. */
+export class Skipped extends Error {}
 
 /** Runs one check. If it throws, it fails with the advice in `todo`. */
 export async function check(
@@ -24,6 +29,8 @@ export async function check(
   try {
     return { name, ...(await inspect()) };
   } catch (error) {
+    if (error instanceof Skipped)
+      return { name, state: 'warn', detail: 'not checked', isSkipped: true };
     return { name, ...fail(reasonOf(error), todo) };
   }
 }

@@ -15,6 +15,7 @@ import { attentionChecks } from './attention-checks.ts';
 import { callChecks } from './call-checks.ts';
 import { fail, warn } from './check.ts';
 import type { Check } from './check.ts';
+import { openDatabases } from './databases.ts';
 import { inventoryCheck } from './inventory-checks.ts';
 import { ledgerChecks } from './ledger-checks.ts';
 import { paymentChecks, readProvider } from './payment-checks.ts';
@@ -22,7 +23,7 @@ import { encodingChecks, postgresChecks, spaceChecks } from './postgres-checks.t
 import { queueChecks } from './queue-checks.ts';
 import { shopStepChecks } from './shop-step-checks.ts';
 import { temporalChecks } from './temporal-checks.ts';
-import { unpaidResolveChecks } from './unpaid-resolves.ts';
+import { unpaidResolveCheck } from './unpaid-resolves.ts';
 
 const COLOURS: Readonly<Record<Check['state'], Style>> = {
   ok: 'green',
@@ -42,6 +43,7 @@ export async function doctor(
       ? 'Checking the servers that the environment names …'
       : `Checking the stack on ${stackFolder} …`,
   );
+  await using databases = await openDatabases(config);
   const { client, namespace, close } = connectTemporal(temporalConfig(env));
   try {
     const provider = readProvider(config.payment);
@@ -49,22 +51,23 @@ export async function doctor(
       ...httpChecks(deployment),
       paymentChecks(deployment, provider),
       inventoryCheck(config),
-      ledgerChecks(config, provider),
-      ...postgresChecks(config),
-      encodingChecks(config),
-      ...spaceChecks(config),
-      callChecks(config),
-      ...attentionChecks(config),
-      unpaidResolveChecks(config),
-      shopStepChecks(config),
+      ledgerChecks(config, databases, provider),
+      ...postgresChecks(databases),
+      encodingChecks(databases),
+      ...spaceChecks(databases),
+      callChecks(databases),
+      ...attentionChecks(config, databases),
+      unpaidResolveCheck(config, databases),
+      shopStepChecks(config, databases),
       ...temporalChecks(client, namespace, config),
-      queueChecks(client, config),
+      queueChecks(client, config, databases),
     ]);
+    const ran = checks.flat().filter(({ isSkipped }) => !isSkipped);
     return report(terminal, [
       ...envFileWarnings.map(envFileCheck),
       ...urlWarnings(config).map(databaseUrlCheck),
       ...addressCheck(deployment),
-      ...(await withDiskCheck(stackFolder, checks.flat())),
+      ...(await withDiskCheck(stackFolder, [...databases.findings(), ...ran])),
     ]);
   } finally {
     await close();

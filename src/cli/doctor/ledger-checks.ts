@@ -10,7 +10,7 @@ import type { BundledStep } from '../evidence/evidence.ts';
 import { KINDS } from '../evidence/ledger-contradictions.ts';
 import { fail, ok, warn } from './check.ts';
 import type { Check } from './check.ts';
-import { readOrders } from './orders-database.ts';
+import type { Databases } from './databases.ts';
 
 /** The check reads several orders, because some may have come in since the restore. */
 const NEWEST_ORDERS = 10;
@@ -18,9 +18,10 @@ const NEWEST_ORDERS = 10;
 /** There is no line without a confirmed order, or for a store that cannot be read, which other checks report. */
 export async function ledgerChecks(
   config: Config,
+  databases: Databases,
   provider: Promise<Body | undefined>,
 ): Promise<readonly Check[]> {
-  const orders = await newestConfirmed(config).catch(() => []);
+  const orders = await newestConfirmed(config, databases).catch(() => []);
   const checks = await Promise.allSettled([
     paidAt(provider, orders).then((paid) => ledgerCheck('payment', config.payment, paid)),
     ledgerCheck('inventory', config.inventory, orders),
@@ -28,8 +29,8 @@ export async function ledgerChecks(
   return checks.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
 }
 
-function newestConfirmed(config: Config): Promise<readonly OrderRow[]> {
-  return readOrders(config, async (_reader, pool) => {
+function newestConfirmed(config: Config, databases: Databases): Promise<readonly OrderRow[]> {
+  return databases.readOrders(async (_reader, pool) => {
     const lists = createOrderLists(pool, limitsOf(config));
     const filter = { tenant: undefined, status: 'confirmed' } as const;
     return (await lists.page(filter, undefined, NEWEST_ORDERS)).orders;

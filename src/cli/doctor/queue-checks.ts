@@ -13,7 +13,7 @@ import { refundSaga } from '../../workflows/refund-saga.ts';
 import { TIMEOUT_MS } from './api-checks.ts';
 import { check, fail, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
-import { NO_DATABASE, readOrders } from './orders-database.ts';
+import type { Databases } from './databases.ts';
 
 const PAGE_SIZE = 1_000;
 
@@ -28,12 +28,15 @@ interface OpenWorkflow {
 }
 
 /** One line for each other task queue with open work of this database, or one line that says that there is none. */
-export async function queueChecks(client: Client, config: Config): Promise<readonly Check[]> {
+export async function queueChecks(
+  client: Client,
+  config: Config,
+  databases: Databases,
+): Promise<readonly Check[]> {
   let queues: ReadonlyMap<string, readonly string[]> = new Map();
   const todo = 'See "schema of orders" and "version of Temporal".';
   const read = await check('task queues', todo, async () => {
-    if (config.databaseUrl === undefined) return NO_DATABASE;
-    queues = await readOrders(config, (_reader, pool) => ownWork(client, pool, config.taskQueue));
+    queues = await databases.readOrders((_reader, pool) => ownWork(client, pool, config.taskQueue));
     return ok(`all open work is on ${config.taskQueue}`);
   });
   if (queues.size === 0) return [read];

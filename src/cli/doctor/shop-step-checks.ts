@@ -7,7 +7,7 @@ import { activeNames, byPlannedName } from '../../platform/downstream/shop-servi
 import { TIMEOUT_MS } from './api-checks.ts';
 import { check, fail, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
-import { readOrders } from './orders-database.ts';
+import type { Databases } from './databases.ts';
 
 /** Wrong credentials, or a gateway without its service. */
 const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
@@ -15,11 +15,14 @@ const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
 /** The shortest hold on a major card lasts 4 days and 18 hours. */
 const SHORTEST_HOLD_SECONDS = 410_400;
 
-export async function shopStepChecks(config: Config): Promise<readonly Check[]> {
+export async function shopStepChecks(
+  config: Config,
+  databases: Databases,
+): Promise<readonly Check[]> {
   const services = [...byPlannedName(config.shopServices)].map(([name, service]) =>
     check(name, `Start the service at ${service.url}, or correct its URL.`, () => probe(service)),
   );
-  const planned = await readPlannedSteps(config);
+  const planned = await readPlannedSteps(databases);
   const settings = planned
     ? SHOP_STEP_KINDS.flatMap((kind) => ofSetting(config, kind, planned))
     : [];
@@ -57,6 +60,6 @@ async function probe(service: Service): Promise<Result> {
     : ok(`${service.url} responds`);
 }
 
-/** @returns the steps of the open orders. Undefined if Postgres cannot be read, which "schema of orders" reports. */
-const readPlannedSteps = (config: Config): Promise<readonly string[] | undefined> =>
-  readOrders(config, (reader) => reader.plannedSteps()).catch(() => undefined);
+/** @returns the steps of the open orders. Undefined if Postgres cannot be read, which other checks report. */
+const readPlannedSteps = (databases: Databases): Promise<readonly string[] | undefined> =>
+  databases.readOrders((reader) => reader.plannedSteps()).catch(() => undefined);

@@ -11,7 +11,7 @@ import type { Config } from '../../platform/config.ts';
 import { amountsOfLedger, readLedger } from '../evidence/evidence.ts';
 import { check, ok, warn } from './check.ts';
 import type { Check } from './check.ts';
-import { readOrders } from './orders-database.ts';
+import type { Databases } from './databases.ts';
 
 /** An operator may have paid in a way that the provider never shows, so the warning must end by itself. */
 const DAYS = 30;
@@ -19,11 +19,9 @@ const DAYS = 30;
 /** The warning names as many orders as fit on a screen. */
 const MAX_NAMED = 20;
 
-/** There is no line without DATABASE_URL, which other checks report. */
-export async function unpaidResolveChecks(config: Config): Promise<readonly Check[]> {
-  if (config.databaseUrl === undefined) return [];
-  const found = await check('resolves', 'See "schema of orders".', async () => {
-    const ids = await readOrders(config, (_reader, pool) => owingOrders(config, pool));
+export function unpaidResolveCheck(config: Config, databases: Databases): Promise<Check> {
+  return check('resolves', 'See "schema of orders".', async () => {
+    const ids = await databases.readOrders((_reader, pool) => owingOrders(config, pool));
     if (ids.length === 0) return ok(`none of the last ${DAYS} days lacks its refund`);
     const more =
       ids.length > MAX_NAMED ? `, and ${ids.length - MAX_NAMED} more that "audit" lists` : '';
@@ -32,7 +30,6 @@ export async function unpaidResolveChecks(config: Config): Promise<readonly Chec
       'Ask the operator whether they have paid. See who, and what is owed: npx order-saga status <order> --operator',
     );
   });
-  return [found];
 }
 
 async function owingOrders(config: Config, pool: pg.Pool): Promise<readonly string[]> {

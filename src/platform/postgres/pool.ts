@@ -85,6 +85,11 @@ const connectionErrors = new WeakSet<Error>();
 const QUEUE_TIMEOUT = 'timeout exceeded when trying to connect';
 const OPEN_TIMEOUT = 'Connection terminated due to connection timeout';
 
+/** Whether `connect` has run out of time, for whatever reason. */
+export const isConnectTimeout = (error: unknown): boolean =>
+  error instanceof Overloaded ||
+  (error instanceof Error && [QUEUE_TIMEOUT, OPEN_TIMEOUT].includes(error.message));
+
 /** Whether Postgres is down or busy, so that the same call may succeed later. Any other error is a bug. */
 export const isDatabaseUnavailable = (error: unknown): boolean =>
   isTransientPgError(error) || (error instanceof Error && connectionErrors.has(error));
@@ -154,11 +159,11 @@ class BoundedPool extends pg.Pool {
    * recently, since a loaded machine opens new ones slowly. It is also so if this process was too busy to read a response.
    */
   private classify(error: Error, before: EventLoopUtilization): Error {
-    const isTimeout = error.message === QUEUE_TIMEOUT || error.message === OPEN_TIMEOUT;
     const wasReleased =
       performance.now() - this.releasedAtMs < (this.options.connectionTimeoutMillis ?? 0);
     const isProcessBusy = performance.eventLoopUtilization(before).utilization > BUSY_UTILIZATION;
-    if (isTimeout && (wasReleased || isProcessBusy)) return new Overloaded(CONNECTIONS);
+    if (isConnectTimeout(error) && (wasReleased || isProcessBusy))
+      return new Overloaded(CONNECTIONS);
     if (error.message !== QUEUE_TIMEOUT) this.failedAtMs = performance.now();
     connectionErrors.add(error);
     return error;

@@ -4,6 +4,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
+import { onDatabases } from '../../support/doctor.ts';
 import { temporaryFolder } from '../../support/cleanup.ts';
 import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.ts';
 import { parseConfig } from '../../../src/platform/config.ts';
@@ -108,8 +109,9 @@ describe('the rights to the tables after migrate', () => {
     /As an administrator, run in this database: (.*)/.exec(text)![1]!;
 
   async function doctorOn(name: DatabaseName) {
-    const checks = await Promise.all(
-      postgresChecks(parseConfig({ [VARIABLES[name]]: urlOf('owner') })),
+    const checks = await onDatabases(
+      parseConfig({ [VARIABLES[name]]: urlOf('owner') }),
+      (databases) => Promise.all(postgresChecks(databases)),
     );
     return checks.find((check) => check.name === `schema of ${name}`)!;
   }
