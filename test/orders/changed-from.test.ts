@@ -9,7 +9,7 @@ import { migrate } from '../../src/platform/postgres/migrate.ts';
 import { migratorOf } from '../../src/saga/internal/index.ts';
 import { inTransaction } from '../../src/saga/postgres/index.ts';
 import { LIMITS } from '../support/orders.ts';
-import { pagesRead } from '../support/plans.ts';
+import { pagesRead, rowsFetched } from '../support/plans.ts';
 import { createDatabase } from '../support/postgres.ts';
 import type { TestDatabase } from '../support/postgres.ts';
 import { reported } from '../support/reported-refund.ts';
@@ -230,12 +230,12 @@ describe('the filter changedFrom', () => {
       analyze`);
     const filter = { tenant: 'demo', status: 'confirmed', changedFrom: second(0) } as const;
 
-    const pages = await pagesRead(database.pool, (pool) =>
-      createOrderLists(pool, LIMITS).page(filter, undefined, 10),
+    const rows = await rowsFetched(database.pool, 'orders', (pool) =>
+      createOrderLists(pool, LIMITS).page(filter, undefined, 100),
     );
 
     assert.equal(new Set(await list(filter.changedFrom, filter, 2_000)).size, 10_000);
-    assert.ok(pages < 500, `${pages} pages`);
+    assert.ok(rows > 100 && rows < 200, `${rows} rows`);
   });
 
   it('finds what a role writes that got its grants before the migration', async () => {

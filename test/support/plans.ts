@@ -5,6 +5,12 @@ export interface Plan {
   readonly 'Total Cost': number;
   readonly 'Shared Hit Blocks': number;
   readonly 'Shared Read Blocks': number;
+  readonly 'Relation Name'?: string;
+  /** Both counts are averages over the loops. */
+  readonly 'Actual Rows': number;
+  readonly 'Rows Removed by Filter'?: number;
+  readonly 'Actual Loops': number;
+  readonly Plans?: readonly Plan[];
 }
 
 /** Runs each statement of `act` under EXPLAIN ANALYZE. `act` itself gets no rows. */
@@ -33,4 +39,19 @@ export async function pagesRead(
 ): Promise<number> {
   const plans = await plansOf(pool, act);
   return plans.reduce((sum, one) => sum + one['Shared Hit Blocks'] + one['Shared Read Blocks'], 0);
+}
+
+/** The number of rows that the statements of `act` fetch from a table. */
+export async function rowsFetched(
+  pool: pg.Pool,
+  table: string,
+  act: (pool: pg.Pool) => Promise<unknown>,
+): Promise<number> {
+  const ownOf = (plan: Plan): number =>
+    plan['Relation Name'] === table
+      ? (plan['Actual Rows'] + (plan['Rows Removed by Filter'] ?? 0)) * plan['Actual Loops']
+      : 0;
+  const sumOf = (plans: readonly Plan[] = []): number =>
+    plans.reduce((sum, one) => sum + ownOf(one) + sumOf(one.Plans), 0);
+  return sumOf(await plansOf(pool, act));
 }
