@@ -142,7 +142,11 @@ describe('order-saga stock, with counts and files,', () => {
     ],
     ['sku,name,available,note\nSET,Plates,6,40,', /line 2 .*read as 6, .* If you meant 40/],
     ['sku,name,available,note\nSET,Plates, 6,40\nCUP,Cup,3', /meant 40/, '--sku-column', 'sku'],
-    ['sku,available,order_saga_reserved\nNAIL,1,028', /line 2 .*such as r28, not "028"/, ACCEPT],
+    [
+      'sku,available,order_saga_reserved\nNAIL,1,028',
+      /line 2 .*"stock list" wrote it, not "028"/,
+      ACCEPT,
+    ],
   ] as const) {
     it(`rejects the cells of ${JSON.stringify(file)} ${flags.join(' ')}`, async () => {
       assert.match(await rejected(file, ...flags), says);
@@ -614,24 +618,125 @@ describe('order-saga stock, with counts and files,', () => {
       ];
 
       for (const { out } of [dry, real, again])
-        assert.match(out, /^Units reserved since .*: 3, from 1 of .*\n.*0 changed, 2 unchanged/);
+        assert.match(out, /^Unedited rows with orders .*: 1\.\n.*0 changed, 2 unchanged/);
       assert.deepEqual(await available(), { A: 0, B: 4 });
     });
   }
 
-  it('subtracts a rise in reserved units, adds no fall, and sets a count without them', async () => {
-    await load('sku,available\nRISE,9\nOVER,9\nFALL,9\nEMPTY,9');
-    await reserve(4, 'RISE', 'OVER', 'FALL', 'EMPTY');
-    const file =
-      'sku,available,order_saga_reserved\nRISE,20,r1\nOVER,1,r0\nFALL,2,r7\nEMPTY,3,\nNEW,6,r2';
+  describe('with a row of an export whose SKU has 50 on hand and 30 reserved,', () => {
+    const cellOf = (reserved: number, minutesAgo?: number) =>
+      minutesAgo === undefined
+        ? `r${reserved}`
+        : `r${reserved}@${new Date(Date.now() - minutesAgo * 60_000).toISOString().slice(0, 19)}Z`;
+    const fileOf = (count: number, cell: string) =>
+      `sku,available,order_saga_reserved\nA,${count},${cell}\nNEW,6,r2`;
 
-    const dry = jsonOf(await load(file, '--dry-run', '--json'));
-    const real = jsonOf(await load(file, '--json'));
+    beforeEach(async () => {
+      await put([{ sku: 'A', available: 50 }]);
+      await reserve(30, 'A');
+    });
 
-    assert.deepEqual(real['reduced'], { skus: 2, units: 7 });
-    assert.deepEqual(dry, { ...real, dryRun: true, changes: dry['changes'] });
-    assert.deepEqual(await available(), { RISE: 17, OVER: 0, FALL: 2, EMPTY: 3, NEW: 6 });
-    assert.equal(jsonOf(await stock('get', 'OVER', '--json'))['onHand'], 1);
+    for (const [what, count, reserved, minutesAgo, expected, says] of [
+      ['leaves an unedited one', 50, 0, 120, 20, /^Unedited rows .*: 1/m],
+      ['leaves an unedited one after a restock', 16, 34, 1, 20, /^Unedited rows .*: 1/m],
+      ['sets an old one without orders since', 7, 30, undefined, 7, /1 changed/],
+      ['subtracts the sales from a recent one', 60, 10, 59, 40, /^Edited rows .*: 1/m],
+      ['adds the returns to a recent one', 26, 34, 1, 30, /^Edited rows .*: 1/m],
+      ['takes a recent one down to 0', 30, 0, 1, 0, /^Edited rows .*: 1/m],
+      ['leaves an old one that has what is available now', 20, 0, 61, 20, /0 changed/],
+      ['takes one without a time as old', 20, 0, undefined, 20, /0 changed/],
+    ] as const) {
+      it(`${what}, as its dry run says`, async () => {
+        const file = fileOf(count, cellOf(reserved, minutesAgo));
+
+        const dry = await load(file, '--dry-run');
+        const real = await load(file);
+
+        assert.match(real.out, says);
+        assert.ok(dry.out.replace('Dry run, nothing was applied', 'Imported').endsWith(real.out));
+        assert.deepEqual(await available(), { A: expected, NEW: 6 });
+        assert.match((await load(file)).out, /0 new, 0 changed/);
+      });
+    }
+
+    for (const [what, count, reserved, minutesAgo, afterOrders] of [
+      ['a recent one that has what is available now', 20, 0, 1, -10],
+      ['such a one whose other reading is above 0', 20, 25, 1, 15],
+      ['a recent one that would go below 0', 29, 0, 1, -1],
+      ['an old one with another count', 60, 0, 61, 30],
+      ['such a one without a time', 60, 0, undefined, 30],
+    ] as const) {
+      it(`rejects ${what}, with both readings and the way out`, async () => {
+        const file = fileOf(count, cellOf(reserved, minutesAgo));
+
+        for (const flags of [[], ['--dry-run'], [ACCEPT]]) {
+          const err = await rejected(file, ...flags);
+          assert.match(err, new RegExp(`line 2 .* ${count} are available.* ${afterOrders} are`));
+          assert.match(err, /Export again.*empty a row’s order_saga_reserved cell/);
+        }
+        await load(fileOf(count, ''));
+
+        assert.deepEqual(await available(), { A: count, NEW: 6 });
+      });
+    }
+  });
+
+  it('rejects a count that an order makes ambiguous while the import waits for its row', async () => {
+    await load('sku,available\nA,10');
+    const order = await inventory.pool.connect();
+    await order.query('begin; update stock set reserved = 3');
+    const importing = load('sku,available,order_saga_reserved\nA,20,r0\nNEW,1,');
+    await until(async () => (await lockWaiters(inventory.pool)) === 1);
+
+    await order.query('commit');
+    order.release();
+
+    assert.match((await importing).err, /the count of "A" ambiguous. Nothing changed/);
+    assert.deepEqual(await available(), { A: 7 });
+  });
+
+  for (const [what, file, ...flags] of [
+    [
+      'a description of two lines',
+      'sku,description,available\nA,"Blue, glazed\nHand wash, then dry",12',
+    ],
+    ['a space after the SKU', 'sku,name,available,reorder\nA, Blue jug,12,2'],
+    [
+      'Shopify’s HTML',
+      'Handle,Title,Body (HTML),Vendor,Variant SKU,Variant Inventory Qty,Variant Price,Status\n' +
+        'cup,Cup,"<p>Blue, glazed, light, round, and sturdy</p>\n<p>Hand wash, rinse, dry</p>",Kiln,A,12,9.00,active',
+      ...['--sku-column', 'Variant SKU', '--available-column', 'Variant Inventory Qty'],
+    ],
+  ] as const) {
+    it(`imports a row with ${what}`, async () => {
+      const { err } = await load(file, ...flags);
+
+      assert.deepEqual([err, await available()], ['', { A: 12 }]);
+    });
+  }
+
+  for (const [file, ...flags] of [
+    ['sku,name,available\nA,"Best, big mug,5\nC,Pipe 12",7'],
+    ['sku,name,qty\nTEE,"Best tee,\nC,Pipe 12",7', '--available-column', 'qty'],
+    ['sku,available,name,note\nA,5,"Best mug\nC,7,Pipe 12"', '--sku-column', 'sku'],
+  ] as const) {
+    it(`rejects the joined rows of ${JSON.stringify(file)}`, async () => {
+      assert.match(await rejected(file, ...flags), /a quote opens a cell that ends on line 3/);
+    });
+  }
+
+  it('advises to remove a repeated row, and doubts it under --sum-rows', async () => {
+    const file = 'sku,place,available\nA,Brno,5\nA,Brno,5\nB,Brno,0\nB,Brno,0\nC,Brno,1\nC,Graz,1';
+
+    assert.match(await rejected(file), /also on line 2\. Remove the wrong row\..*--sum-rows/);
+    const err = await rejected(file, '--sum-rows');
+    const { out } = await load('sku,available\nA,5\nA,5\nA,5\nB,1', '--sum-rows');
+
+    assert.deepEqual(err.match(/line \d .*repeats line \d/g), [
+      'line 3 ("A"): the row repeats line 2',
+    ]);
+    assert.match(out, /^SKUs whose rows are added up: 1\.$/m);
+    assert.deepEqual(await available(), { A: 15, B: 1 });
   });
 
   it('subtracts a reservation that commits while an export waits for its row', async () => {
@@ -645,7 +750,7 @@ describe('order-saga stock, with counts and files,', () => {
     await order.query('commit');
     order.release();
 
-    assert.match((await importing).out, /subtracted: 3,/);
+    assert.match((await importing).out, /adjusted for orders since the export: 1/);
     assert.deepEqual(await available(), { A: 17 });
   });
 

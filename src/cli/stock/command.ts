@@ -69,7 +69,7 @@ Examples:
     .addHelpText(
       'after',
       `
-For a file from "stock list", the units that were reserved since then are subtracted.
+In a file from "stock list", an unedited row changes nothing. Import an edited one within an hour of the export.
 With either column option, rows may be shorter than the header, and those without a SKU are skipped.
 With --available-column, rows without a count are skipped, and a negative count is imported as 0.`,
     )

@@ -1,6 +1,7 @@
 /** Turns the rows of a stock file into counts. */
 import { STOCK_LIMITS } from '../../domain/limits.ts';
-import type { Count } from '../../services/inventory/stock-import.ts';
+import { exportedBy } from '../../domain/stock-counts.ts';
+import type { Count } from '../../domain/stock-counts.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { skuIn, unwrapped } from './cells.ts';
 import type { SkuCell } from './cells.ts';
@@ -11,7 +12,7 @@ import { checkShape, unevenRows } from './row-shape.ts';
 import { columnName, readRows } from './spreadsheet.ts';
 import type { Header, Row } from './spreadsheet.ts';
 import type { Text } from './text-file.ts';
-import { isNegative, noteSeparators, unitsIn, withoutMinus } from './units.ts';
+import { isNegative, NO_COUNT, noteSeparators, unitsIn, withoutMinus } from './units.ts';
 import type { Separators } from './units.ts';
 
 export interface TableOptions {
@@ -27,6 +28,8 @@ export interface CountRow extends Count, SkuCell {
 export interface Counts {
   /** One for each SKU. */
   readonly rows: readonly CountRow[];
+  /** How many SKUs have several rows. */
+  readonly summed: number;
   readonly doubts: readonly Finding[];
   /** The warnings about negative counts, which are imported as 0. */
   readonly negatives: readonly Finding[];
@@ -41,9 +44,6 @@ export const COLUMNS = { sku: 'sku', available: 'available', reserved: 'order_sa
 export const COLUMNS_ADVICE =
   'For a shop’s export, pass --sku-column NAME and --available-column NAME. Rows without a SKU are then skipped.';
 
-/** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
-const NO_COUNT = /^(?:|parent|not stocked)$/i;
-
 /** @throws Error that names the bad rows. */
 export async function readCounts(
   text: Text,
@@ -57,7 +57,7 @@ export async function readCounts(
   const countAt = indexOf(header, availableColumn);
   const reservedAt = indexOf(header, COLUMNS.reserved);
   const names = header.cells.map(columnName);
-  const doubts = createDoubtFinder(header, skuAt, countAt);
+  const doubts = createDoubtFinder(header, skuAt, countAt, options);
   const separators: Separators = { decimals: new Map(), groups: new Map(), readings: new Map() };
   /** Counts stay text at first, because a later cell of their column may decide how to read them. */
   const unread: (Omit<CountRow, 'available'> & { count: string; available: number })[] = [];
@@ -66,6 +66,7 @@ export async function readCounts(
   const negatives: Finding[] = [];
   const skipped = { withoutSku: 0, withoutCount: 0 };
   const rows = new Map<string, CountRow>();
+  const summed = new Set<string>();
   let shortest: Row | undefined;
 
   function check(line: number, sku: string, read: () => void): void {
@@ -92,14 +93,14 @@ export async function readCounts(
     if (lacksSku) skipped.withoutSku += 1;
     else if (lacksCount) skipped.withoutCount += 1;
     else {
-      const reserved = reservedIn(unwrapped(cells[reservedAt] ?? ''));
-      unread.push({
-        line,
-        count,
-        available: 0,
-        reserved,
-        ...skuIn(cells[skuAt] ?? '', namesColumn),
-      });
+      const mark = unwrapped(cells[reservedAt] ?? '').trim();
+      const exported = exportedBy(mark, Date.now());
+      if (mark !== '' && exported === undefined)
+        throw new Error(
+          `${COLUMNS.reserved} must be empty or as "stock list" wrote it, not ${shown(mark)}. Write the count without a separator`,
+        );
+      const skuCell = skuIn(cells[skuAt] ?? '', namesColumn);
+      unread.push({ line, count, available: 0, exported, ...skuCell });
     }
   }
 
@@ -131,6 +132,7 @@ export async function readCounts(
     check(row.line, row.sku, () => {
       row.available = availableIn(row);
       const first = rows.get(row.sku);
+      if (first) summed.add(row.sku);
       rows.set(row.sku, first ? sumOf(first, row, options) : row);
     });
   }
@@ -151,6 +153,7 @@ export async function readCounts(
         ? { ...row, available: zeroFor(row.line, row.sku, `${row.available}`) }
         : row,
     ),
+    summed: summed.size,
     doubts: doubts.finish(),
     negatives,
     ambiguity: [...separators.readings.values()].join(' '),
@@ -158,26 +161,16 @@ export async function readCounts(
   };
 }
 
-/** The letter keeps the end of a split count, such as 1,028, from passing for reserved units. */
-function reservedIn(cell: string): number | undefined {
-  if (cell.trim() === '') return undefined;
-  const units = Number(/^r(\d+)$/i.exec(cell.trim())?.[1]);
-  if (units <= STOCK_LIMITS.reserved) return units;
-  throw new Error(
-    `${COLUMNS.reserved} must be empty or as "stock list" wrote it, such as r28, not ${shown(cell)}. Write the count without a separator`,
-  );
-}
-
 function sumOf(first: CountRow, row: CountRow, { sumRows }: TableOptions): CountRow {
   if (!sumRows)
     throw new Error(
-      `the SKU is also on line ${first.line}. To add up its rows, such as one for each warehouse, pass --sum-rows. Otherwise, remove the wrong row`,
+      `the SKU is also on line ${first.line}. Remove the wrong row. Only if its rows add up, such as one for each warehouse, pass --sum-rows`,
     );
-  const reserved = first.reserved ?? row.reserved;
-  if (reserved !== (row.reserved ?? reserved))
+  const exported = first.exported ?? row.exported;
+  if (exported?.reserved !== (row.exported ?? exported)?.reserved)
     throw new Error(`${COLUMNS.reserved} differs from line ${first.line}. Use one export`);
   const available = first.available + row.available;
-  if (available <= STOCK_LIMITS.units) return { ...first, available, reserved };
+  if (available <= STOCK_LIMITS.units) return { ...first, available, exported };
   throw new Error(`the rows of this SKU must add up to at most ${STOCK_LIMITS.units}`);
 }
 

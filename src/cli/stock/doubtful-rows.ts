@@ -1,11 +1,14 @@
 /** Finds the rows that have the right number of cells, but may not mean what they are read as. */
+import { hash } from 'node:crypto';
 import { STOCK_LIMITS } from '../../domain/limits.ts';
 import { unwrapped } from './cells.ts';
 import type { Finding } from './findings.ts';
 import type { Header, Row } from './spreadsheet.ts';
+import { NO_COUNT } from './units.ts';
 
 /** A count as exports write it. A number with two decimals is more likely a price. */
 const COUNT = /^-?\d+(?:[.,]000)?$/;
+const NUMBER = /^[\s"=]*-?\d/;
 
 /** In these columns, a number of three digits is no surprise. */
 const OF_NUMBERS = /price|cost|weight|grams|reserved|committed|incoming|on.?hand|quantity|qty/i;
@@ -14,32 +17,42 @@ export function createDoubtFinder(
   { delimiter, cells: names }: Header,
   skuAt: number,
   countAt: number,
+  options: { readonly availableColumn?: string; readonly sumRows?: boolean },
 ): { add: (row: Row) => void; finish: () => readonly Finding[] } {
   const doubts: Finding[] = [];
   /** Rows such as `NAIL,1,250`, which are doubtful unless the next column holds numbers. */
   const splits: Finding[] = [];
   /** The first row, if a moved count would explain its extra cells. It is doubtful if it is the only row. */
   const moves: Finding[] = [];
+  /** The line of each row, by its hash. Two warehouses may have the same row only if it has no further column. */
+  const lineOf = new Map<string, number>();
   const seen = { rows: 0, longSplits: 0, numbers: false, text: false };
 
-  /** Two stray quotes join rows, which each have all their separators. A real cell of several lines divides them. */
+  const isCount = (cell: string): boolean =>
+    NUMBER.test(cell) || (options.availableColumn !== undefined && NO_COUNT.test(cell));
+
+  /** Two stray quotes join rows, so even the first line is a whole row. A real cell of several lines divides one row. */
   function swallowedLines({ cells, raw }: Row): number {
     if (!cells.some((cell) => /[\r\n]/.test(cell) && cell.includes(delimiter))) return 0;
     const lines = raw.replaceAll(/^\s*[\r\n]|[\r\n]$/g, '').split(/\r\n?|\n/);
     const [first = [], ...later] = lines.map((text) => text.split(delimiter));
     const isRow = (parts: readonly string[]): boolean => {
       const count = parts[countAt] ?? '';
-      if ([names.length, first.length].includes(parts.length)) return /^[\s"=]*-?\d/.test(count);
+      if ([names.length, first.length].includes(parts.length)) return NUMBER.test(count);
       // A row with a stray quote is not quoted, so its name may have separators too.
       return parts.length > names.length && COUNT.test(count);
     };
-    return first.length > Math.max(skuAt, countAt) && later.some(isRow) ? later.length : 0;
+    const hasCount = [countAt, countAt - names.length].some((at) => isCount(first.at(at) ?? ''));
+    const isWhole = hasCount && first.length >= Math.min(names.length, cells.length);
+    return isWhole && later.some(isRow) ? later.length : 0;
   }
 
   /** In a name, a space follows the comma. A program that writes one after each separator also does so after the count. */
   function isSpacedLikeName({ raw }: Row): boolean {
     const cells = raw.replaceAll(/"[^"]*"/g, '""').split(delimiter);
     const spaced = cells.map((cell) => /^ \S/.test(cell));
+    // A space after the SKU is no sign of a split name.
+    if (skuAt + 1 < countAt) spaced[skuAt + 1] = false;
     return spaced.slice(1, countAt + 1).includes(true) && spaced[countAt + 1] === false;
   }
 
@@ -55,6 +68,11 @@ export function createDoubtFinder(
     }
     if (sku === '') return;
     seen.rows += 1;
+    if (options.sumRows && names.length > 2 && /^[^-−]*[1-9]/.test(count)) {
+      const twin = lineOf.getOrInsert(hash('sha1', JSON.stringify(cells)), line);
+      const text = `the row repeats line ${twin} in every cell, so its count would be added twice. Remove it`;
+      if (twin !== line) doubts.push({ line, sku, text });
+    }
     const extra = Math.max(cells.length - names.length, 0);
     const isSpaced = COUNT.test(unwrapped(next)) && isSpacedLikeName(row);
     const mayBeSplit = delimiter === ',' && (countAt + 1 !== skuAt || next === '000');

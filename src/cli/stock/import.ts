@@ -1,11 +1,12 @@
 /** `stock import`. */
-import type { Count, ImportResult } from '../../services/inventory/stock-import.ts';
-import type { Stock } from '../../services/inventory/stock.ts';
+import { planImport } from '../../domain/stock-counts.ts';
+import type { Change, ImportResult } from '../../domain/stock-counts.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
+import { COLUMNS } from './counts.ts';
 import type { Counts } from './counts.ts';
 import { doubtfulSkus, unsetTwins } from './doubtful-skus.ts';
 import { findingLines, MAX_SHOWN } from './findings.ts';
@@ -18,12 +19,10 @@ export interface ImportOptions extends FileOptions {
   readonly acceptDoubtful?: boolean;
 }
 
-interface Preview extends ImportResult {
-  /** Available units. `from` is null for a new SKU. A number is negative if more are reserved than on hand. */
-  readonly changes?: readonly { sku: string; from: number | null; to: number }[];
-}
+type Preview = ImportResult & { readonly changes?: readonly Change[] };
 
 const DOUBTS_ADVICE = 'If these rows are right, pass --accept-doubtful. --dry-run shows them all.';
+const AMBIGUITY_ADVICE = `Export again, and edit that file. Or empty a row’s ${COLUMNS.reserved} cell to set its count as it stands.`;
 
 export async function importStock(
   context: Context,
@@ -36,12 +35,19 @@ export async function importStock(
   const counts = await readStockFile(file, options).catch((error: unknown) => {
     throw usageError(rejected, reasonOf(error));
   });
-  const { rows, skipped } = counts;
+  const { rows, skipped, summed } = counts;
   const known = new Map((await allStock(inventory)).map((stock) => [stock.sku, stock]));
   const max = dryRun ? Infinity : MAX_SHOWN;
   const doubts = findingLines([...counts.doubts, ...doubtfulSkus(rows, known)], max);
   if (doubts.length > 0 && !acceptDoubtful)
     throw usageError(rejected, [...doubts, DOUBTS_ADVICE].join('\n'));
+  const plan = planImport(rows, known);
+  const readings = plan.ambiguous.map(({ count: { line, sku, available }, afterOrders }) => {
+    const text = `it has had orders since the export. If ${available} is its count now, ${available} are available. If that was its count then, ${afterOrders} are`;
+    return { line, sku, text };
+  });
+  if (readings.length > 0)
+    throw usageError(rejected, [...findingLines(readings, max), AMBIGUITY_ADVICE].join('\n'));
   const warnings = [
     counts.ambiguity,
     ...findingLines(counts.negatives, max),
@@ -50,42 +56,20 @@ export async function importStock(
   ];
   for (const line of warnings.filter(Boolean)) note(`warning: ${line}`);
 
-  const items = rows.map(({ sku, available, reserved }) => ({ sku, available, reserved }));
+  const items = rows.map(({ sku, available, exported }) => ({ sku, available, exported }));
   const call = { method: 'POST', path: '/stock', body: { items } } as const;
   const result: Preview = dryRun
-    ? preview(items, known)
+    ? { ...plan.result, changes: plan.changes }
     : await callInventory<ImportResult>(inventory, call, 'created');
   const allSkipped = skipped && skipped.withoutSku + skipped.withoutCount;
-  out(json ? JSON.stringify({ dryRun, ...result, skipped: allSkipped }) : report(result, skipped));
+  const fields = { dryRun, ...result, summed, skipped: allSkipped };
+  out(json ? JSON.stringify(fields) : report(result, counts));
   return EXIT.done;
 }
 
-function preview(counts: readonly Count[], known: ReadonlyMap<string, Stock>): Preview {
-  const reduced = { skus: 0, units: 0 };
-  const changes = counts.flatMap(({ sku, available, reserved = Infinity }) => {
-    const now = known.get(sku);
-    const rise = Math.max((now?.reserved ?? 0) - reserved, 0);
-    reduced.skus += Math.sign(rise);
-    reduced.units += rise;
-    const change = { sku, from: now ? now.onHand - now.reserved : null, to: available - rise };
-    // An export shows an oversold SKU as 0.
-    const staysOversold = available === 0 && reserved < Infinity && (change.from ?? 0) < change.to;
-    return change.from === change.to || staysOversold ? [] : [change];
-  });
-  const created = changes.filter(({ from }) => from === null).length;
-  const unchanged = counts.length - changes.length;
-  return {
-    created,
-    changed: changes.length - created,
-    unchanged,
-    ...(reduced.skus > 0 && { reduced }),
-    changes,
-  };
-}
-
 /** A first import has only new SKUs, and so many lines would hide the counts that change. */
-function report(result: Preview, skipped: Counts['skipped']): string {
-  const { created, changed, unchanged, reduced, changes } = result;
+function report(result: Preview, { skipped, summed }: Counts): string {
+  const { created, changed, unchanged, adjusted, uneditedWithOrders, changes } = result;
   const listed = [
     ...(changes ?? []).filter(({ from }) => from !== null),
     ...(changes ?? []).filter(({ from }) => from === null).slice(0, MAX_SHOWN),
@@ -98,11 +82,10 @@ function report(result: Preview, skipped: Counts['skipped']): string {
   const lines = listed.map(({ sku, from, to }) => `${plain(sku)}: ${from ?? 'new'} → ${to}`);
   if (changes && created > MAX_SHOWN)
     lines.push(`… and ${created - MAX_SHOWN} more new. --json lists all.`);
-  if (reduced)
-    lines.push(
-      `Units reserved since the export are subtracted: ${reduced.units}, from ${reduced.skus} of the counts.`,
-    );
-  return [...lines, `${changes ? 'Dry run, nothing was applied' : 'Imported'}: ${summary}.`].join(
-    '\n',
-  );
+  if (summed > 0) lines.push(`SKUs whose rows are added up: ${summed}.`);
+  if (adjusted > 0) lines.push(`Edited rows adjusted for orders since the export: ${adjusted}.`);
+  if (uneditedWithOrders > 0)
+    lines.push(`Unedited rows with orders since the export, left alone: ${uneditedWithOrders}.`);
+  lines.push(`${changes ? 'Dry run, nothing was applied' : 'Imported'}: ${summary}.`);
+  return lines.join('\n');
 }

@@ -1,5 +1,6 @@
 /** The file that `stock list` writes and `stock import` reads. */
 import { stringify } from 'csv-stringify/sync';
+import { exportMark } from '../../domain/stock-counts.ts';
 import type { Stock } from '../../services/inventory/stock.ts';
 import { NEEDS_QUOTES } from '../formulas.ts';
 import { cellOf } from './cells.ts';
@@ -13,11 +14,11 @@ export interface FileOptions extends TableOptions {
 }
 
 /** Without a byte order mark, Excel reads UTF-8 as the machine's code page. */
-export function stockCsv(items: readonly Stock[]): string {
+export function stockCsv(items: readonly Stock[], at: Date): string {
   const rows = items.map(({ sku, available, reserved }) => [
     cellOf(sku),
     available,
-    `r${reserved}`,
+    exportMark(reserved, at),
   ]);
   return stringify([[COLUMNS.sku, COLUMNS.available, COLUMNS.reserved], ...rows], {
     bom: items.some(({ sku }) => /[^ -~]/.test(sku)),
@@ -26,13 +27,14 @@ export function stockCsv(items: readonly Stock[]): string {
 }
 
 /** Tabs separate the columns, so that `import` accepts it too. The SKU is last, because its width varies. */
-export function stockTable(items: readonly Stock[]): string {
-  const names = ['AVAILABLE', COLUMNS.reserved.toUpperCase(), 'ON HAND'];
+export function stockTable(items: readonly Stock[], at: Date): string {
+  const names = ['AVAILABLE', COLUMNS.reserved.toUpperCase().padStart(30), 'ON HAND'];
   const row = (sku: string, ...numbers: readonly (number | string)[]): string =>
-    names
-      .map((name, at) => `${String(numbers[at]).padStart(Math.max(name.length, 10))}\t`)
-      .join('') + stringify([[cellOf(sku)]], { quoted_match: NEEDS_QUOTES });
-  const rows = items.map((one) => row(one.sku, one.available, `r${one.reserved}`, one.onHand));
+    names.map((name, n) => `${String(numbers[n]).padStart(Math.max(name.length, 10))}\t`).join('') +
+    stringify([[cellOf(sku)]], { quoted_match: NEEDS_QUOTES });
+  const rows = items.map((one) =>
+    row(one.sku, one.available, exportMark(one.reserved, at), one.onHand),
+  );
   return row('SKU', ...names) + rows.join('');
 }
 

@@ -37,9 +37,10 @@ export async function setStock(
 
 export async function listStock(context: Context, isCsv: boolean): Promise<ExitCode> {
   const { json, out, data } = context.terminal;
+  const at = new Date();
   const items = await allStock(await inventoryOf(context));
   if (json) out(JSON.stringify({ items }));
-  else data(isCsv ? stockCsv(items) : stockTable(items));
+  else data(isCsv ? stockCsv(items, at) : stockTable(items, at));
   return EXIT.done;
 }
 

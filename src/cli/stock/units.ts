@@ -11,6 +11,9 @@ export interface Separators {
   readonly readings: Map<string, string>;
 }
 
+/** WooCommerce writes `parent` for a variation that has no stock of its own, and Shopify `not stocked`. */
+export const NO_COUNT = /^(?:|parent|not stocked)$/i;
+
 /** 2.000 can mean 2 or 2000. */
 const AMBIGUOUS = /^([1-9]\d{0,2})([.,])(\d{3})$/;
 const UNGROUPED = /^(?<whole>\d+)(?:(?<decimal>[.,])(?<fraction>\d+))?$/;

@@ -5,7 +5,7 @@ import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
 import { closed, Sku } from '../schemas.ts';
-import { importStock } from './stock-import.ts';
+import { AmbiguousCount, importStock } from './stock-import.ts';
 import { listStock, readStock, setStock } from './stock.ts';
 
 const Units = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.units });
@@ -16,8 +16,9 @@ const StockBody = Type.Object(
 );
 const ListQuery = Type.Object({ after: Type.Optional(Sku) }, closed);
 const Reserved = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.reserved });
+const Exported = Type.Object({ reserved: Reserved, isRecent: Type.Boolean() }, closed);
 const Count = Type.Object(
-  { sku: Sku, available: Units, reserved: Type.Optional(Reserved) },
+  { sku: Sku, available: Units, exported: Type.Optional(Exported) },
   closed,
 );
 const ImportBody = Type.Object(
@@ -33,7 +34,7 @@ export function addStockRoutes(app: HttpApp, pool: pg.Pool): void {
   const bodyLimit = STOCK_LIMITS.importBytes;
   app.post('/stock', { schema: { body: ImportBody }, bodyLimit }, ({ body }) => {
     requireDistinctSkus(body.items);
-    return importStock(pool, body.items).catch(explainOverflow);
+    return importStock(pool, body.items).catch(explain);
   });
   app.get('/stock/:sku', { schema: { params: StockParams } }, async ({ params }) => {
     const stock = await readStock(pool, params.sku);
@@ -46,7 +47,7 @@ export function addStockRoutes(app: HttpApp, pool: pg.Pool): void {
     if (units === undefined || (onHand !== undefined && available !== undefined))
       throw invalid('body must have either onHand or available');
     const count = onHand === undefined ? 'available' : 'onHand';
-    return setStock(pool, request.params.sku, count, units).catch(explainOverflow);
+    return setStock(pool, request.params.sku, count, units).catch(explain);
   });
 }
 
@@ -56,7 +57,9 @@ export function requireDistinctSkus(items: readonly { readonly sku: string }[]):
     throw invalid('body/items must not name a SKU twice');
 }
 
-function explainOverflow(error: unknown): never {
+function explain(error: unknown): never {
+  if (error instanceof AmbiguousCount)
+    throw invalid(`${error.message} Nothing changed. Import the file again to see why.`);
   if ((error as { code?: string }).code !== '22003') throw error;
   throw invalid('The available and reserved units of a SKU must add up to less than 2^31.');
 }
