@@ -84,6 +84,16 @@ describe('an env file', () => {
     });
   }
 
+  it('names another program’s unquoted JSON of several lines, and reads it once it is quoted', () => {
+    const json = '{\n  "type": "service_account",\n  "key": "secret"\n}';
+
+    assert.throws(
+      () => read(`PORT=1\nGOOGLE_CREDENTIALS=${json}\nHOST=a`),
+      /^Error: line 3: the value of GOOGLE_CREDENTIALS .* from line 2.*single quotes\.$/,
+    );
+    assert.doesNotThrow(() => read(`PORT=1\nGOOGLE_CREDENTIALS='${json}'\nHOST=a`));
+  });
+
   for (const content of [
     'STRIPE_SECRET_KEY=sk_test_1\nsecret9X',
     'PORT=\n3000',

@@ -49,7 +49,7 @@ export function parseEnvFile(bytes: Uint8Array): readonly Assignment[] {
   for (const { 0: text, groups = {} } of content.matchAll(STATEMENT)) {
     const { name, quote } = groups;
     const bare = (groups['bare'] ?? '').replace(/\s#.*/s, '').trim();
-    const flaw = flawOf({ ...groups, text, bare });
+    const flaw = flawOf({ ...groups, text, bare }, assignments.at(-1));
     if (flaw !== undefined) throw new Error(`line ${line}: ${flaw}.`);
     if (name !== undefined) {
       // `dotenv` would cut at the #, and this may be the token of a user's own service.
@@ -67,10 +67,22 @@ function isForeignAssignment(text: string): boolean {
   return name !== undefined && !name.split(/\W/).some(isOurs);
 }
 
-function flawOf({ text, name, quoted = '', quote, bare, other }: Statement): string | undefined {
+/** Whether an unquoted value begins with a bracket that its line does not close. */
+const opensJson = ({ value, quote }: Assignment): boolean =>
+  quote === undefined &&
+  /^[{[]/.test(value) &&
+  value.split(/[{[]/).length > value.split(/[}\]]/).length;
+
+function flawOf(
+  { text, name, quoted = '', quote, bare, other }: Statement,
+  previous: Assignment | undefined,
+): string | undefined {
   if (text.includes('\0')) return 'save the file as UTF-8';
-  if (other && !isForeignAssignment(other))
-    return 'it must be NAME=value, or a comment that begins with #';
+  if (other && !isForeignAssignment(other)) {
+    return previous && opensJson(previous)
+      ? `the value of ${previous.name} seems to go on from line ${previous.line}. Enclose all of it in single quotes`
+      : 'it must be NAME=value, or a comment that begins with #';
+  }
   if (name === undefined) return undefined;
   const inner = Array.from(quoted.matchAll(ASSIGNED_NAME), ([, one = '']) => one).find(isOurs);
   if (inner) return `the value of ${name} includes the line of ${inner}. Close its quote`;
