@@ -62,7 +62,8 @@ export type Faults = ReturnType<typeof createFaults>;
  */
 export function createFaults() {
   let faults: Fault[] = [];
-  let waiting: ((end: HoldEnd) => Promise<void>)[] = [];
+  let waiting: { readonly orderId: string; readonly resume: (end: HoldEnd) => Promise<void> }[] =
+    [];
   const closing = new AbortController();
 
   return {
@@ -90,23 +91,20 @@ export function createFaults() {
     },
 
     /** Waits for a release or the shutdown. It keeps waiting if the client disconnects. */
-    hold(): Promise<HeldCall> {
+    hold(orderId: string): Promise<HeldCall> {
       if (closing.signal.aborted) return Promise.resolve({ end: 'closed', done: () => undefined });
       return new Promise((resolveHold) => {
-        waiting.push(
-          (end) =>
-            new Promise<void>((done) => {
-              resolveHold({ end, done });
-            }),
-        );
+        const resume = (end: HoldEnd): Promise<void> =>
+          new Promise((done) => resolveHold({ end, done }));
+        waiting.push({ orderId, resume });
       });
     },
 
-    /** Releases the calls that are held now. @returns their number, after their effects have finished. */
-    async release(): Promise<number> {
-      const released = waiting;
-      waiting = [];
-      await Promise.all(released.map((resume) => resume('released')));
+    /** Releases the calls that are held now, of one order or of all. @returns their number, after their effects have finished. */
+    async release(orderId?: string): Promise<number> {
+      const released = waiting.filter((one) => one.orderId === (orderId ?? one.orderId));
+      waiting = waiting.filter((one) => !released.includes(one));
+      await Promise.all(released.map(({ resume }) => resume('released')));
       return released.length;
     },
 
@@ -120,7 +118,7 @@ export function createFaults() {
       closing.abort();
       const dropped = waiting;
       waiting = [];
-      for (const resume of dropped) void resume('closed');
+      for (const { resume } of dropped) void resume('closed');
     },
   };
 }

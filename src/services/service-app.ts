@@ -150,7 +150,11 @@ function addFaultRoutes(app: HttpApp, faults: Faults): void {
     faults.replace([]);
     return faults.list();
   });
-  app.post('/faults/release', noBody, async () => ({ released: await faults.release() }));
+  app.post(
+    '/faults/release',
+    { ...noBody, schema: { querystring: OrderQuery } },
+    async ({ query }) => ({ released: await faults.release(query.orderId) }),
+  );
   // Must run before the server waits for its open requests, because held calls would never end.
   app.addHook('preClose', (done) => {
     faults.close();

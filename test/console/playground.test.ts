@@ -57,6 +57,41 @@ describe('the playground', () => {
     await sees(newest(), '402', 'payment-declined');
   });
 
+  it('releases only the held charge of the order that it shows', async () => {
+    const held: string[] = [];
+    await choose('Held charge');
+    while (held.length < 2) {
+      await tab.button('Place order').click();
+      await tab.page.waitForURL(
+        ({ hash }) => /ORD-/.test(hash) && !held.some((id) => hash.includes(id)),
+      );
+      held.push(/ORD-\w+/.exec(tab.page.url())![0]);
+      await until(async () => (await tab.stack.payment.calls(held.at(-1)!)).length > 0);
+    }
+
+    await tab.button('Clear faults and release held calls').click();
+
+    await sees(tab.main(), 'The faults are cleared');
+    assert.deepEqual(await Promise.all(held.map(tab.stack.payment.kinds)), [[], ['charge']]);
+  });
+
+  it('keeps the link to 3-D Secure on a laptop’s screen, with the response', async () => {
+    await tab.page.setViewportSize({ width: 1366, height: 657 });
+    await choose('3-D Secure');
+
+    await tab.button('Place order').click();
+
+    await sees(newest(), '202');
+    for (const shown of [
+      tab.page.getByRole('link', { name: 'Open the 3-D Secure page' }),
+      newest(),
+    ]) {
+      const { y, height } = (await shown.boundingBox())!;
+      assert.ok(y >= 0 && y + height <= 657, `${y} to ${y + height}`);
+    }
+    await checkPage(tab.page, 'playground-3-d-secure');
+  });
+
   for (const viewport of [
     { width: 1280, height: 800 },
     { width: 360, height: 640 },

@@ -12,7 +12,7 @@ import type { RouteContext } from './context.ts';
 /** A page that waits longer for a ledger looks broken. */
 const CALL_TIMEOUT_MS = 5_000;
 
-const LedgerQuery = Type.Object({ orderId: Type.String() }, { additionalProperties: false });
+const OrderQuery = Type.Object({ orderId: Type.String() }, { additionalProperties: false });
 const Faults = Type.Array(Type.Object({}), { maxItems: 1_000 });
 
 const POLICY = { access: 'operator', limitBy: 'address', noStore: false } as const;
@@ -41,7 +41,7 @@ export function addConsoleServiceRoutes(app: HttpApp, { readOrder, config }: Rou
     '/desk/ledgers',
     {
       config: { ...POLICY, access: 'anyone', spansTenants: false },
-      schema: { querystring: LedgerQuery, hide: true },
+      schema: { querystring: OrderQuery, hide: true },
     },
     async (request) => {
       const { input: order } = await readOrder(request, request.query.orderId);
@@ -77,9 +77,10 @@ export function addConsoleServiceRoutes(app: HttpApp, { readOrder, config }: Rou
 
   app.post(
     '/desk/faults/release',
-    { config: POLICY, schema: { querystring: NoQuery, hide: true } },
-    async () => {
-      await Promise.all(both.map((service) => call(service, 'POST', '/faults/release')));
+    { config: POLICY, schema: { querystring: OrderQuery, hide: true } },
+    async ({ query }) => {
+      const path = `/faults/release?orderId=${encodeURIComponent(query.orderId)}`;
+      await Promise.all(both.map((service) => call(service, 'POST', path)));
       return {};
     },
   );

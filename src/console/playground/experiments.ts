@@ -82,10 +82,10 @@ async function changeFaults(
 export const setFault = (token: string, fault: Fault): Promise<void> =>
   changeFaults(token, (faults) => [...faults, fault]);
 
-/** Removes the faults that affect this order, and releases all held calls. */
+/** Removes the faults that affect this order, and releases its held calls. */
 export async function clearFaults(token: string, orderId: string): Promise<void> {
   await changeFaults(token, (faults) =>
-    faults.filter((one) => one.orderId !== undefined && one.orderId !== orderId),
+    faults.filter((one) => (one.orderId ?? one.description ?? orderId) !== orderId),
   );
-  await shopOf(token).request('/desk/faults/release', { method: 'POST' });
+  await shopOf(token).request(`/desk/faults/release?orderId=${orderId}`, { method: 'POST' });
 }

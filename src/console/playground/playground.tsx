@@ -63,7 +63,7 @@ function NextAction({ orderId, tokens: { tenant: token } }: OrderProps) {
   const action = data?.nextAction;
   if (action?.type !== 'redirect' || !/^https?:\/\//.test(action.url)) return null;
   return (
-    <p class="card">
+    <p class="card next-action">
       The payment is waiting for the customer.{' '}
       <a href={action.url} target="_blank" rel="noreferrer">
         Open the 3-D Secure page
