@@ -2,6 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { OrderSaga } from '../src/client/index.ts';
@@ -19,7 +20,6 @@ const env = {
   ...process.env,
   PAYMENT_PROVIDER: provider,
 };
-const api = { url: `http://127.0.0.1:${env.PORT}`, token: 'demo-token' };
 
 const run = (cwd: string, program: string, ...args: string[]): string =>
   execFileSync(program, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
@@ -54,7 +54,7 @@ async function startStack(): Promise<boolean> {
 }
 
 /** Replaces the endpoint of an earlier run, because a secret is shown only once. @returns the secret. */
-async function registerWebhook(): Promise<string> {
+async function registerWebhook(api: { url: string; token: string }): Promise<string> {
   const client = new OrderSaga(api);
   const url = `http://127.0.0.1:${env.SHOP_PORT}/webhook`;
   const { endpoints } = await client.request<{ endpoints: { id: string; url: string }[] }>(
@@ -78,6 +78,19 @@ run(SHOP, 'npm', 'install', '--no-save', '--no-audit', '--no-fund', tarball);
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'exit']) process.on(signal, stop);
 if (await startStack()) {
   run(SHOP, process.execPath, CLI, 'stock', 'import', 'stock.csv');
-  const variables = { ORDER_SAGA_URL: api.url, ORDER_SAGA_TOKEN: api.token };
-  start([join(SHOP, 'server.js')], { ...variables, WEBHOOK_SECRET: await registerWebhook() });
+  const stack = JSON.parse(readFileSync(join(env.DATA_DIR, 'stack.json'), 'utf8')) as {
+    env: { API_KEYS: string; INVENTORY_URL: string; INVENTORY_TOKEN?: string };
+  };
+  const { API_KEYS, INVENTORY_URL, INVENTORY_TOKEN } = stack.env;
+  const api = {
+    url: `http://127.0.0.1:${env.PORT}`,
+    token: /:([^,\s]+)/.exec(API_KEYS)?.[1] ?? '',
+  };
+  start([join(SHOP, 'server.js')], {
+    ORDER_SAGA_URL: api.url,
+    ORDER_SAGA_TOKEN: api.token,
+    INVENTORY_URL,
+    INVENTORY_TOKEN,
+    WEBHOOK_SECRET: await registerWebhook(api),
+  });
 }

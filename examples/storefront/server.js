@@ -6,7 +6,8 @@ import { CURRENCY, MAX_QUANTITY, priceCart, PRODUCTS } from './catalog.js';
 
 const { env } = process;
 const port = Number(env.SHOP_PORT || 4000);
-const shopUrl = `http://127.0.0.1:${port}/`;
+/** A browser keeps the bag for each origin, so the bank must send the customer back to the same one. */
+const ORIGINS = [`http://127.0.0.1:${port}`, `http://localhost:${port}`];
 const shop = new OrderSaga({
   url: env.ORDER_SAGA_URL,
   token: env.ORDER_SAGA_TOKEN,
@@ -27,7 +28,7 @@ const stripe = env.STRIPE_PUBLISHABLE_KEY && {
 const parcels = new Set();
 
 /** Places the order, or reports the one that this key has already placed. */
-async function checkout({ key, cart, paymentMethod }) {
+async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
   const priced = priceCart(cart);
   if (!priced || typeof key !== 'string' || !/^[\w-]{32,64}$/.test(key) || !paymentMethod) {
     return {
@@ -35,12 +36,17 @@ async function checkout({ key, cart, paymentMethod }) {
       detail: 'A checkout needs a key, a valid cart and a payment method.',
     };
   }
+  if (isOld && (await shop.orders.page({ q: key })).orders.length === 0)
+    return {
+      status: 'rejected',
+      detail: 'Your earlier attempt never reached us. Nothing was charged.',
+    };
   // Stripe.js shows 3-D Secure on the page. The demo's bank is another page, which needs the way back.
   const order = {
     userId: 'guest',
     ...priced,
     paymentMethod,
-    ...(!stripe && { returnUrl: shopUrl }),
+    ...(!stripe && { returnUrl: `${ORIGINS.includes(origin) ? origin : ORIGINS[0]}/` }),
   };
   try {
     const result = await shop.orders.place(order, { idempotencyKey: key, waitSeconds: 3 });
@@ -77,9 +83,24 @@ function reasonOf({ steps, cancelRequest }) {
   return step.waitingSince ? 'payment-expired' : 'payment-unavailable';
 }
 
+/** An order names the SKUs that were short, but not how many units are left. A real shop asks its own stock. */
+async function withUnitsLeft(result) {
+  if (!result.skus) return result;
+  const headers = { authorization: `Bearer ${env.INVENTORY_TOKEN}` };
+  const left = {};
+  for (const sku of result.skus) {
+    const url = `${env.INVENTORY_URL}/stock/${encodeURIComponent(sku)}`;
+    // The outcome matters more than this detail.
+    left[sku] = await fetch(url, { headers, signal: AbortSignal.timeout(2_000) })
+      .then(async (response) => (await response.json()).available)
+      .catch(() => undefined);
+  }
+  return { ...result, left };
+}
+
 /** Only whoever has the order's key can cancel it. */
-async function cancel(attempt) {
-  const { status, orderId } = await checkout(attempt);
+async function cancel(attempt, headers) {
+  const { status, orderId } = await checkout(attempt, headers);
   if (status === 'processing') await shop.orders.cancel(orderId);
   return {};
 }
@@ -102,8 +123,8 @@ const ROUTES = {
     maxQuantity: MAX_QUANTITY,
     stripe,
   }),
-  'POST /api/checkout': (body) => checkout(parse(body)),
-  'POST /api/cancel': (body) => cancel(parse(body)),
+  'POST /api/checkout': (body, headers) => checkout(parse(body), headers).then(withUnitsLeft),
+  'POST /api/cancel': (body, headers) => cancel(parse(body), headers),
   'POST /api/parcel': (body) => ({ isPacking: parcels.has(parse(body).orderId) }),
   'POST /webhook': webhook,
 };
@@ -143,4 +164,4 @@ createServer(async (request, response) => {
   response
     .writeHead(status, { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' })
     .end(body);
-}).listen(port, '127.0.0.1', () => console.log(`The shop is open at ${shopUrl}`));
+}).listen(port, '127.0.0.1', () => console.log(`The shop is open at ${ORIGINS[0]}/`));

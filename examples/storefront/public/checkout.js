@@ -1,36 +1,40 @@
 /**
  * One attempt to buy: a key, a cart and a payment method. It is saved before it is sent, and kept until the outcome is
- * known. A double click, a reload and the return from the bank all send the same attempt, and so get the same order.
+ * known. A double click, a reload, a new tab and the return from the bank all send the same attempt, and so get the same
+ * order. All tabs share the bag and the attempt, so none of them can offer a bag that is paid.
  */
 const OUTCOMES = ['confirmed', 'cancelled', 'failed', 'rejected'];
-const KEEP_MS = 60 * 60_000;
+const HOUR_MS = 60 * 60_000;
 
-export const savedAttempt = () => JSON.parse(sessionStorage.getItem('attempt'));
+const read = (name) => JSON.parse(localStorage.getItem(name));
+const write = (name, value) => localStorage.setItem(name, JSON.stringify(value));
+
+export const savedCart = () => read('cart') ?? {};
+export const savedAttempt = () => read('attempt');
 
 /** How the last attempt ended, with its cart. It is kept so that a reload shows it again. */
-export const savedOutcome = () => JSON.parse(sessionStorage.getItem('outcome'));
-export const forgetOutcome = () => sessionStorage.removeItem('outcome');
+export const savedOutcome = () => read('outcome');
+
+export function saveCart(cart) {
+  write('cart', cart);
+  localStorage.removeItem('outcome');
+}
+
+/** Somebody else may use this browser later. */
+export function forgetOldOutcome() {
+  if (Date.now() - savedOutcome()?.endedAt > HOUR_MS) localStorage.removeItem('outcome');
+}
 
 export function beginAttempt(cart, paymentMethod) {
-  const attempt = { key: crypto.randomUUID(), cart, paymentMethod, begunAt: Date.now() };
-  sessionStorage.setItem('attempt', JSON.stringify(attempt));
+  // Since the click, another tab may have begun to pay, or changed the bag.
+  if (savedAttempt() || JSON.stringify(cart) !== localStorage.getItem('cart')) return;
+  write('attempt', { key: crypto.randomUUID(), cart, paymentMethod, begunAt: Date.now() });
 }
 
-/**
- * The bank may send the customer back in a new tab, which takes over the attempt that this browser made.
- * Never look an order up by the ID in a URL, because it may be another customer's.
- */
-export function resumeAttempt(orderId) {
-  const attempt = localStorage.getItem(`attempt:${orderId}`);
-  if (attempt && !savedAttempt()) sessionStorage.setItem('attempt', attempt);
-}
-
-/** An attempt has a key that can cancel its order, so the browser keeps it no longer than a visit to the bank can take. */
-export function forgetOldAttempts() {
-  for (const [name, text] of Object.entries(localStorage)) {
-    if (name.startsWith('attempt:') && Date.now() - JSON.parse(text).begunAt > KEEP_MS)
-      localStorage.removeItem(name);
-  }
+function endAttempt({ cart }, result) {
+  write('outcome', { ...result, cart, endedAt: Date.now() });
+  if (result.status === 'confirmed') localStorage.removeItem('cart');
+  localStorage.removeItem('attempt');
 }
 
 /** Returns the server's result, or an `error` that says why there is none. Without a body, it sends a GET. */
@@ -51,24 +55,25 @@ export async function send(path, body) {
 
 let latestCall = 0;
 
-/** Repeats the saved attempt, and returns its outcome. A later call takes over, and this one then returns undefined. */
+/** Repeats the saved attempt until it has ended. Returns false if there is none, or if a later call takes over. */
 export async function finish(onWait) {
   const attempt = savedAttempt();
   const call = ++latestCall;
-  for (let round = 0; attempt && call === latestCall; round++) {
-    const result = await send('/api/checkout', attempt);
-    if (call !== latestCall) break;
+  // Another tab may end it, and begin the next.
+  const isCurrent = () => call === latestCall && savedAttempt()?.key === attempt.key;
+  for (let round = 0; attempt && isCurrent(); round++) {
+    // A visit on another day must not place an order that never reached the server.
+    const isOld = Date.now() - attempt.begunAt > HOUR_MS;
+    const result = await send('/api/checkout', { ...attempt, isOld });
+    if (!isCurrent()) break;
     if (OUTCOMES.includes(result.status)) {
-      sessionStorage.setItem('outcome', JSON.stringify({ ...result, cart: attempt.cart }));
-      sessionStorage.removeItem('attempt');
-      return savedOutcome();
+      endAttempt(attempt, result);
+      return true;
     }
-    if (result.nextAction)
-      localStorage.setItem(`attempt:${result.orderId}`, JSON.stringify(attempt));
     onWait(result);
     await pause(round);
   }
-  return undefined;
+  return false;
 }
 
 /** Grows from 1 to 30 seconds. Each poll of a pending payment is a read at Stripe, which limits them. */

@@ -11,7 +11,8 @@ const CAUSES = {
 };
 
 /** Returns a heading, and then the paragraphs. */
-export function explainFailure({ status, reason, declineCode, skus = [], detail, cart }, products) {
+export function explainFailure(outcome, products) {
+  const { status, reason, declineCode, skus = [], detail } = outcome;
   if (status === 'rejected') return ['We could not place your order', detail];
   // A failed order is still returning the money, and a resolved one has left that to an operator.
   const isOwed = status === 'failed' || reason === 'resolved-by-operator';
@@ -24,14 +25,17 @@ export function explainFailure({ status, reason, declineCode, skus = [], detail,
   if (reason === 'out-of-stock') {
     const short = products.filter(({ sku }) => skus.includes(sku));
     const names = short.map(({ name }) => name).join(', ') || 'an item';
-    const advice = short.map(({ sku, name }) => adviceFor(name, cart[sku]));
+    const advice = short.map(({ sku, name }) => adviceFor(name, tooManyOf(outcome, sku)));
     return [`Out of stock: ${names}`, payment('Your payment was returned.'), ...advice];
   }
   const heading = CAUSES[reason] ?? 'Your order was cancelled';
   return [heading, `${payment('Nothing stays charged.')} You can try again.`];
 }
 
-/** An order names the SKUs that were short, but not how many units are left. */
+/** The smallest quantity of a short SKU that is known to be too many. */
+export const tooManyOf = ({ cart, left }, sku) =>
+  Math.min(cart[sku], (left?.[sku] ?? Infinity) + 1);
+
 const adviceFor = (name, quantity) =>
   quantity === 1
     ? `${name} is sold out. Remove it from your bag.`

@@ -2,15 +2,15 @@
 import {
   beginAttempt,
   finish,
-  forgetOldAttempts,
-  forgetOutcome,
+  forgetOldOutcome,
   pause,
-  resumeAttempt,
+  saveCart,
   savedAttempt,
+  savedCart,
   savedOutcome,
   send,
 } from './checkout.js';
-import { explainFailure } from './failures.js';
+import { explainFailure, tooManyOf } from './failures.js';
 import { demoPayments, stripePayments } from './payments.js';
 
 const $ = (selector, root = document) => root.querySelector(selector);
@@ -18,13 +18,11 @@ const { products, currency, maxQuantity, stripe } = await loadShop();
 const dollars = new Intl.NumberFormat('en-US', { style: 'currency', currency });
 const money = (cents) => dollars.format(cents / 100);
 
-forgetOldAttempts();
-// The demo's bank adds this to the order's returnUrl.
-const returnedOrderId = new URLSearchParams(location.search).get('orderId');
-if (returnedOrderId) resumeAttempt(returnedOrderId);
+forgetOldOutcome();
+// The demo's bank adds this to the order's returnUrl. Never look an order up by it: it may be another customer's.
+const hasReturned = new URLSearchParams(location.search).has('orderId');
 history.replaceState(null, '', '/');
 
-let cart = savedAttempt()?.cart ?? JSON.parse(sessionStorage.getItem('cart')) ?? {};
 /** By SKU, a quantity that was out of stock. Only the customer changes the bag, so Pay waits until it has fewer. */
 const tooMany = {};
 let payments;
@@ -38,7 +36,7 @@ let isCancelling = false;
 
 const totalOf = (cart) =>
   products.reduce((sum, { sku, price }) => sum + price * (cart[sku] ?? 0), 0);
-const isShort = (sku) => cart[sku] >= tooMany[sku];
+const isShort = (sku) => savedCart()[sku] >= tooMany[sku];
 
 async function loadShop() {
   for (let round = 0; ; round++) {
@@ -67,15 +65,16 @@ const views = products.map((product) => {
 });
 
 function change(sku, by) {
+  const cart = savedCart();
   cart[sku] = (cart[sku] ?? 0) + by;
-  if (cart[sku] === 0) delete cart[sku];
-  forgetOutcome();
+  if (cart[sku] <= 0) delete cart[sku];
+  saveCart(cart);
   say();
   render();
 }
 
 function render() {
-  sessionStorage.setItem('cart', JSON.stringify(cart));
+  const cart = savedCart();
   const isPaying = savedAttempt() !== null || collecting !== undefined;
   const total = totalOf(cart);
   for (const { sku, name, price, card, line } of views) {
@@ -120,14 +119,25 @@ function say(tone, ...lines) {
 
 /** Asks for the order now, and then less and less often until it has ended. */
 async function followOrder() {
-  const outcome = await finish(showWait);
-  if (outcome === undefined) return;
-  nextAction = undefined;
-  isCancelling = false;
-  $('#approval-error').textContent = '';
-  showOutcome(outcome);
+  if (!(await finish(showWait))) return;
+  showSaved();
   // If Pay kept the focus, a second Enter would order again before the customer has read this.
   $('#status').focus();
+}
+
+/** Shows the browser's attempt or its outcome. Another tab may have changed them. */
+function showSaved() {
+  if (savedAttempt()) {
+    if (!nextAction) showPlacing();
+    return void followOrder();
+  }
+  nextAction = undefined;
+  actsAtOnce = false;
+  isCancelling = false;
+  $('#approval-error').textContent = '';
+  if (savedOutcome()) showOutcome(savedOutcome());
+  else say();
+  render();
 }
 
 function showPlacing() {
@@ -145,20 +155,16 @@ function showWait(result) {
 }
 
 function showOutcome(outcome) {
-  if (outcome.status === 'confirmed') {
-    cart = {};
-    void showReceipt(outcome);
-  } else {
-    for (const sku of outcome.skus ?? []) tooMany[sku] = outcome.cart[sku];
-    say('bad', ...explainFailure(outcome, products));
-  }
-  render();
+  if (outcome.status === 'confirmed') return void showReceipt(outcome);
+  for (const sku of outcome.skus ?? []) tooMany[sku] = tooManyOf(outcome, sku);
+  say('bad', ...explainFailure(outcome, products));
 }
 
 async function showReceipt({ orderId, cart }) {
   const receipt = [`Thank you! You paid ${money(totalOf(cart))}.`, orderId];
-  say('good', ...receipt, 'Waiting for the warehouse…');
   const isShown = () => $('#status').textContent.includes(orderId);
+  if (isShown()) return;
+  say('good', ...receipt, 'Waiting for the warehouse…');
   for (let round = 0; isShown(); round++) {
     const { isPacking } = await send('/api/parcel', { orderId });
     if (isPacking && isShown())
@@ -169,19 +175,19 @@ async function showReceipt({ orderId, cart }) {
 
 async function pay(event) {
   event.preventDefault();
-  actsAtOnce = true;
   try {
     if (!savedAttempt()) await newAttempt();
   } catch (error) {
     say('bad', error.message);
     return render();
   }
-  showPlacing();
-  await followOrder();
+  actsAtOnce = true;
+  showSaved();
 }
 
 /** Two clicks share one wait for the payment method. Otherwise the slower one could start after the order has ended. */
 function newAttempt() {
+  const cart = savedCart();
   collecting ??= payments
     .collect()
     .then((paymentMethod) => beginAttempt(cart, paymentMethod))
@@ -220,22 +226,20 @@ $('#pay').onclick = (event) => {
 $('#approve').onclick = goToBank;
 $('#cancel').onclick = cancel;
 // The customer may have approved the payment in another tab, or in the bank's app.
-document.onvisibilitychange = () => document.hidden || followOrder();
+document.onvisibilitychange = () => document.hidden || showSaved();
+window.onstorage = showSaved;
 
-render();
-if (savedAttempt()) showPlacing();
-else if (returnedOrderId)
+showSaved();
+if (hasReturned && !savedAttempt() && !savedOutcome() && totalOf(savedCart()) === 0)
   say(
     'wait',
     'This browser does not know that order',
     'You placed it in another browser, or over an hour ago.',
   );
-else if (savedOutcome()) showOutcome(savedOutcome());
-void followOrder();
 
 try {
   // The Payment Element needs an amount, also for an empty bag.
-  const amount = totalOf(cart) || products[0].price;
+  const amount = totalOf(savedCart()) || products[0].price;
   payments = stripe ? await stripePayments(stripe, currency, amount) : demoPayments();
 } catch (error) {
   $('#load-error').textContent = `${error.message} Reload the page to pay.`;

@@ -161,7 +161,7 @@ describe('the storefront on the demo provider', function () {
       await stranger.leave();
     });
 
-    it('forgets an attempt that went to the bank after an hour', async () => {
+    it('forgets a receipt after an hour', async () => {
       await payWith('A card with 3-D Secure');
       await customer.button('Approve').click();
       await customer.reads('You paid $24.00');
@@ -172,6 +172,135 @@ describe('the storefront on the demo provider', function () {
 
       await customer.reads('This browser does not know that order');
       assert.equal(await customer.page.evaluate('localStorage.length'), 0);
+    });
+
+    describe('after a decline at the bank and a payment with another card,', () => {
+      let bank: string;
+
+      beforeEach(async () => {
+        await payWith('A card with 3-D Secure');
+        await customer.button('Decline').waitFor();
+        bank = customer.page.url();
+        await customer.button('Decline').click();
+        await customer.reads('Your bank did not get your approval');
+        await payWith('A card that pays');
+        await customer.reads('You paid $24.00');
+      });
+      afterEach(async () => {
+        assert.deepEqual(await outcomes(), ['payment-declined', 'confirmed, charge 2400']);
+      });
+
+      async function returnFromBank({ page, button }: Pick<Customer, 'page' | 'button'>) {
+        await page.getByRole('link', { name: 'Return to the shop' }).click();
+        await button(`Add to bag: ${MUG}`).and(page.locator(':enabled')).waitFor();
+      }
+
+      it('the bank’s link leads to the receipt, in this tab and in a new one', async () => {
+        await customer.page.goto(bank);
+
+        for (const tab of [customer, await customer.openTab(bank)]) {
+          await returnFromBank(tab);
+
+          assert.match(await tab.page.getByRole('status').innerText(), /You paid \$24.00/);
+          assert.equal(await tab.page.locator('#count').textContent(), '0');
+        }
+      });
+
+      it('the bank’s link leaves a new bag as it is', async () => {
+        await customer.add('House beans');
+        await customer.page.goto(bank);
+
+        await returnFromBank(customer);
+
+        assert.equal(await customer.page.locator('#pay').textContent(), 'Pay $16.50');
+        assert.equal(await customer.page.getByRole('status').textContent(), '');
+      });
+    });
+
+    it('shows the receipt after 3-D Secure if the shop is opened as localhost', async () => {
+      const tab = await customer.openTab(shop.url.replace('127.0.0.1', 'localhost'));
+      await tab.add('House beans');
+      await tab.payWith('A card with 3-D Secure');
+
+      await tab.button('Approve').click();
+
+      await tab.reads('You paid $16.50');
+      assert.deepEqual(await outcomes(), ['confirmed, charge 1650']);
+    });
+
+    for (const minutes of [0, 61]) {
+      it(`shows the receipt ${minutes} minutes after the tab was closed during the payment`, async () => {
+        let isPaid = false;
+        await customer.page.route(
+          '**/api/checkout',
+          async (route) => void (isPaid = (await route.fetch()).ok()),
+        );
+        await customer.pay();
+        await until(() => isPaid);
+        await customer.page.close();
+        await customer.page.context().clock.setFixedTime(Date.now() + minutes * 60_000);
+
+        const tab = await customer.openTab(shop.url);
+
+        await tab.reads('You paid $24.00');
+        assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+      });
+    }
+
+    it('does not place an order at a later visit if its request never arrived', async () => {
+      const context = customer.page.context();
+      await context.setOffline(true);
+      await customer.pay();
+      await customer.reads('Still working');
+      await customer.page.close();
+      await context.setOffline(false);
+      await context.clock.setFixedTime(Date.now() + 61 * 60_000);
+
+      const tab = await customer.openTab(shop.url);
+
+      await tab.reads('never reached us');
+      await tab.button('Pay $24.00').waitFor();
+      assert.deepEqual(await outcomes(), []);
+    });
+
+    it('empties the bag in another tab once it is paid', async () => {
+      const other = await customer.openTab(shop.url);
+      await other.button('Pay $24.00').waitFor();
+
+      await customer.pay();
+
+      await other.reads('You paid $24.00');
+      assert.ok(await other.page.locator('#pay').isDisabled());
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
+    it('says that an item is sold out if two are ordered and none is left', async () => {
+      await customer.add(DRIPPER);
+      await customer.add(DRIPPER);
+
+      await customer.pay();
+
+      await customer.reads(`${DRIPPER} is sold out`);
+      assert.ok(await customer.button(`Sold out: ${DRIPPER}`).isDisabled());
+      assert.deepEqual(await outcomes(), ['out-of-stock, charge 8800, refund 8800']);
+    });
+
+    it('keeps a long bag off the tips on a laptop’s screen', async () => {
+      const { page, add, reads } = customer;
+      await page.setViewportSize({ width: 1280, height: 800 });
+      await add('House beans');
+      await add(KETTLE);
+      await payWith('A card that is declined');
+      await reads('Your card was declined');
+
+      await page.evaluate('scrollTo(0, document.body.scrollHeight)');
+
+      const bag = (await page.locator('#checkout').boundingBox())!;
+      const tips = (await page.locator('.tips').boundingBox())!;
+      const isApart = bag.y + bag.height <= tips.y || tips.x + tips.width <= bag.x;
+      assert.ok(isApart, JSON.stringify({ bag, tips }));
+      await checkPage(page, 'storefront-long-bag');
+      assert.deepEqual(await outcomes(), ['payment-declined']);
     });
 
     it('keeps its key after a proxy’s 502', async () => {
