@@ -2,7 +2,7 @@
 # The defaults are for a trial on one machine: all ports are bound to loopback, and the tokens and passwords are public.
 #
 # For production, set these in the environment or in `.env` beside this file:
-# - API_KEYS and OPERATOR_KEYS. If they are unset, the demo tokens work. Set them empty if all clients are in Postgres.
+# - API_KEYS and OPERATOR_KEYS. Set them empty if all clients are in Postgres. Only a trial gets the demo tokens.
 #   The API does not start without a tenant, so then store one before the first `up`:
 #     docker compose run --rm migrate
 #     docker compose --progress quiet run --rm migrate npx order-saga clients add shop
@@ -222,15 +222,16 @@ services:
     command: [node, dist/api/server.js]
     environment:
       <<: *order-env
-      API_KEYS: ${API_KEYS-demo:demo-token}
-      OPERATOR_KEYS: ${OPERATOR_KEYS-ops:ops-token}
+      # If both are unset, the API decides whether the demo tokens work.
+      API_KEYS: ${API_KEYS-unset}
+      OPERATOR_KEYS: ${OPERATOR_KEYS-unset}
       RATE_LIMIT_PER_MINUTE: ${RATE_LIMIT_PER_MINUTE:-600}
       TRUST_PROXY: ${TRUST_PROXY:-}
       PUBLIC_URL: ${PUBLIC_URL:-}
       MAX_AMOUNT: ${MAX_AMOUNT:-}
       WAIT_SECONDS: ${WAIT_SECONDS:-10}
       ORDER_DEFAULTS: ${ORDER_DEFAULTS:-}
-      # The API never calls Stripe. It reads the key so that a live one stops a start with the demo tokens.
+      # The API never calls Stripe. It reads the key because only a test key allows the demo tokens.
       STRIPE_SECRET_KEY: ${STRIPE_SECRET_KEY:-}
       STRIPE_WEBHOOK_SECRET: ${STRIPE_WEBHOOK_SECRET:-}
       # The API calls the inventory service only for the playground.

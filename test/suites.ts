@@ -53,6 +53,7 @@ const SUITES = {
       'orders/stripe-mirror',
       'cli/outage',
       'e2e/openapi-examples',
+      'e2e/own-payment-service',
       'e2e/refund-events',
       'e2e/shop-steps',
       'e2e/upgrade/data-folder',

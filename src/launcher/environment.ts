@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { parseConfig, required } from '../platform/config.ts';
 import type { Config, Environment } from '../platform/config.ts';
+import { DEMO_OPERATOR, DEMO_TENANT, getsDemoTokens } from '../platform/demo-tokens.ts';
 import { isLoopback } from '../platform/http/local-host.ts';
 import {
   isLiveKey,
@@ -19,10 +20,13 @@ const DEFAULTS = {
   RATE_LIMIT_PER_MINUTE: '1000000',
 };
 
-/** Public tokens and fault injection are safe only if no other machine can reach the stack. */
+const DEMO_CLIENTS = {
+  API_KEYS: `${DEMO_TENANT.name}:${DEMO_TENANT.token}`,
+  OPERATOR_KEYS: `${DEMO_OPERATOR.name}:${DEMO_OPERATOR.token}`,
+};
+
+/** These, and the public tokens, are safe only if no other machine can reach the stack. */
 const LOOPBACK_DEFAULTS = {
-  API_KEYS: 'demo:demo-token',
-  OPERATOR_KEYS: 'ops:ops-token',
   FAULTS: 'on',
   WEBHOOK_ALLOW_PRIVATE: 'on',
 };
@@ -55,6 +59,8 @@ export interface StackSettings {
   /** The host at which the processes are reached, in the form that a URL needs. */
   readonly host: string;
   readonly env: Environment;
+  /** The files of the tokens that the launcher has made, by variable. */
+  readonly tokenFiles?: Readonly<Record<string, string>>;
 }
 
 export interface ServerAddresses {
@@ -73,12 +79,18 @@ export function stackSettings(userEnv: Environment): StackSettings {
   const set = Object.fromEntries(
     Object.entries(userEnv).filter(([, value]) => value !== undefined && value.trim() !== ''),
   );
-  const isStripe = set['PAYMENT_PROVIDER']?.trim().toLowerCase() === 'stripe';
+  const provider = set['PAYMENT_PROVIDER']?.trim().toLowerCase();
+  const isStripe = provider === 'stripe';
   const isLive = isStripe && isLiveKey(set['STRIPE_SECRET_KEY']);
   const isTrial = isLoopback(set['HOST'] ?? '127.0.0.1') && !isLive;
   const isBundled = set['PAYMENT_URL'] === undefined;
+  const hasOwnTokens = Object.keys(DEMO_CLIENTS).some((name) => name in set);
+  const stripeKey = set['STRIPE_SECRET_KEY'];
   const env = {
     ...DEFAULTS,
+    ...(isTrial &&
+      getsDemoTokens({ hasOwnTokens, isBundled, provider, stripeKey }) &&
+      DEMO_CLIENTS),
     ...(isTrial ? LOOPBACK_DEFAULTS : networkDefaults(set)),
     ...(isBundled && { PAYMENT_CAPABILITIES: PAYMENT_CAPABILITIES.join() }),
     ...(set['INVENTORY_URL'] === undefined && {

@@ -23,7 +23,7 @@ export interface Addresses {
 
 /** The text for a ready stack: its addresses, an example order, and how to stop it. */
 export function greeting(settings: StackSettings, addresses: Addresses): readonly string[] {
-  const { dataDir, config } = settings;
+  const { dataDir, config, tokenFiles } = settings;
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['Support console', `${addresses.api}/`],
     ['API', addresses.api],
@@ -37,6 +37,8 @@ export function greeting(settings: StackSettings, addresses: Addresses): readonl
     ...urlWarnings(config).map((warning) => ['Warning', warning] as const),
     // The file is shown only if the orders database is embedded. The other two may be embedded without it.
     ['Password file', config.databaseUrl === undefined ? passwordFile(dataDir) : undefined],
+    ['Tenant token', tokenFiles?.['API_KEYS']],
+    ['Operator token', tokenFiles?.['OPERATOR_KEYS']],
     ['Data', dataDir],
     ['Postgres data', addresses.postgresFolder],
     ['Logs', join(dataDir, 'logs')],
@@ -74,14 +76,15 @@ function stripeRows(
 }
 
 /** It shows no token from a file. With a live key it shows no token, and no payment method: Stripe's test methods do not work there. */
-function exampleOrder({ config, env }: StackSettings, api: string): readonly string[] {
+function exampleOrder({ config, env, tokenFiles }: StackSettings, api: string): readonly string[] {
   const { apiKeys, payments, orderDefaults } = config;
   const { isLive, provider } = payments;
   const token = isLive || isFromFile(env['API_KEYS']) ? undefined : apiKeys[0]?.token;
+  const file = tokenFiles?.['API_KEYS'];
   const authorization =
-    token === undefined
-      ? '"Authorization: Bearer $ORDER_SAGA_TOKEN"'
-      : shellWord(`Authorization: Bearer ${token}`);
+    file === undefined
+      ? token && shellWord(`Authorization: Bearer ${token}`)
+      : `"Authorization: Bearer $(cat ${shellWord(file)})"`;
   const testMethod = provider === 'stripe' ? 'pm_card_visa' : 'pm_ok';
   const body = {
     userId: 'user-1',
@@ -93,10 +96,10 @@ function exampleOrder({ config, env }: StackSettings, api: string): readonly str
     }),
   };
   return [
-    token === undefined
+    authorization === undefined
       ? 'Place an order, with a tenant’s token in ORDER_SAGA_TOKEN:'
       : 'Place an order:',
-    `  curl -i ${api}/orders -H ${authorization} ` +
+    `  curl -i ${api}/orders -H ${authorization ?? '"Authorization: Bearer $ORDER_SAGA_TOKEN"'} ` +
       `-H 'Content-Type: application/json' -H 'Idempotency-Key: ${randomUUID()}' ` +
       `-d ${shellWord(JSON.stringify(body))}`,
   ];

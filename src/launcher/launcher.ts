@@ -9,6 +9,7 @@ import { fullDiskUnder, watchDisk } from './full-disk.ts';
 import { greeting, alreadyRunning } from './greeting.ts';
 import type { LaunchOptions } from './launch-options.ts';
 import { runningLauncher, releaseLock, takeLock } from './launcher-lock.ts';
+import { withOwnTokens } from './own-tokens.ts';
 import { portProblems } from './ports.ts';
 import type { WantedPort } from './ports.ts';
 import { stopOrphans } from './process/orphans.ts';
@@ -32,7 +33,7 @@ export async function launch(options: LaunchOptions): Promise<number> {
       return 1;
     }
     try {
-      return await run(settings, options);
+      return await run(await withOwnTokens(settings), options);
     } finally {
       await releaseLock(settings.dataDir);
     }

@@ -1,3 +1,4 @@
+import { DEMO_TOKENS } from './demo-tokens.ts';
 import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.ts';
 import { readSection } from './settings/setting.ts';
 import { ConfigError } from './variables.ts';
@@ -5,9 +6,6 @@ import type { Credential, Variables } from './variables.ts';
 
 export { PAYMENT_CAPABILITIES } from './settings/services.ts';
 export type { PaymentCapability } from './settings/services.ts';
-
-/** The default tokens of `npm start` and Docker Compose, which are public. */
-export const DEMO_TOKENS: ReadonlySet<string> = new Set(['demo-token', 'ops-token']);
 
 export type PaymentConfig = Readonly<ReturnType<typeof readPaymentConfig>>;
 

@@ -1,4 +1,11 @@
 /** Builds the configuration from the table of settings, with the rules that involve more than one of them. */
+import {
+  COMPOSE_PAYMENT_URL,
+  DEMO_OPERATOR,
+  DEMO_TENANT,
+  getsDemoTokens,
+  UNSET_IN_COMPOSE,
+} from './demo-tokens.ts';
 import { toService } from './downstream/service.ts';
 import type { Service } from './downstream/service.ts';
 import type { ShopService } from './downstream/shop-services.ts';
@@ -49,6 +56,15 @@ export function readConfig(variables: Variables) {
     [CLIENTS.apiKeys.name]: values.apiKeys,
     [CLIENTS.operatorKeys.name]: values.operatorKeys,
   });
+  // Compose cannot tell a trial from a shop, so it only says which variables are unset.
+  const demoClients = getsDemoTokens({
+    hasOwnTokens: [CLIENTS.apiKeys, CLIENTS.operatorKeys].some(
+      ({ name }) => variables.text(name) !== UNSET_IN_COMPOSE,
+    ),
+    isBundled: values.paymentUrl === COMPOSE_PAYMENT_URL,
+    provider: payments.provider,
+    stripeKey: payments.stripe.secretKey,
+  }) && { apiKeys: [DEMO_TENANT], operatorKeys: [DEMO_OPERATOR] };
   const isVersioned = deploymentName !== undefined && buildId !== undefined;
   if (!isVersioned && deploymentName !== buildId) {
     variables.reject(
@@ -67,6 +83,7 @@ export function readConfig(variables: Variables) {
 
   return {
     ...values,
+    ...demoClients,
     payment,
     inventory,
     payments,

@@ -25,6 +25,7 @@ describe('doctor and its logins to Postgres:', () => {
   async function checksOf(env: Record<string, string>): Promise<Check[]> {
     const others = {
       ORDER_SAGA_URL: service.url,
+      ORDER_SAGA_TOKEN: 'token',
       PAYMENT_URL: service.url,
       INVENTORY_URL: service.url,
       TEMPORAL_ADDRESS: (await sharedTemporal()).address,

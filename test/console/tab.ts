@@ -7,6 +7,7 @@ import { startBrowser } from './browser.ts';
 
 const SETTINGS = {
   API_KEYS: 'demo:demo-token,other:other-token,demo:proxied-token',
+  OPERATOR_KEYS: 'ops:ops-token',
   SPLIT_ROLES: 'off',
 };
 

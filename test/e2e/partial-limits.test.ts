@@ -50,6 +50,7 @@ describe('a limit on some orders, with default settings', () => {
     isLimited = () => false;
     stack = await startStack({
       API_KEYS: 'demo:demo-token,big:big-token',
+      OPERATOR_KEYS: 'ops:ops-token',
       ORDER_CHECKS: `fraud=${services.url}/fraud`,
       INVENTORY_URL: services.url,
       SPLIT_ROLES: 'off',

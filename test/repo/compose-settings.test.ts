@@ -124,8 +124,30 @@ describe('the services of docker-compose.yml', () => {
     assert.deepEqual(configOf('api', test).payments.stripe.webhookSecrets, ['whsec_1']);
     assert.equal(configOf('api', test).orderDefaults, false);
     const live = { ...stripe, STRIPE_SECRET_KEY: 'sk_live_1' };
-    assert.throws(() => configOf('api', live), /API_KEYS has a demo token/);
+    const listed = { ...live, API_KEYS: 'demo:demo-token' };
+    assert.throws(() => configOf('api', listed), /API_KEYS has a demo token/);
   });
+
+  const STRIPE = { PAYMENT_PROVIDER: 'stripe' };
+  for (const [set, expected] of [
+    [{}, 'demo:demo-token ops:ops-token'],
+    [{ ...STRIPE, STRIPE_SECRET_KEY: 'rk_test_1' }, 'demo:demo-token ops:ops-token'],
+    [{ ...STRIPE, STRIPE_SECRET_KEY: 'sk_live_1' }, ''],
+    [{ ...STRIPE, STRIPE_SECRET_KEY_FILE: '/run/key' }, ''],
+    [{ PAYMENT_URL: 'http://own.test' }, ''],
+    [{ API_KEYS: 'shop:own' }, 'shop:own'],
+    [{ OPERATOR_KEYS: 'ada:own' }, 'ada:own'],
+    [{ API_KEYS: '' }, ''],
+    [{ OPERATOR_KEYS: '' }, ''],
+    [{ PAYMENT_URL: 'http://own.test', API_KEYS: 'demo:demo-token' }, 'demo:demo-token'],
+  ] as const) {
+    it(`give the API the tokens "${expected}" with ${JSON.stringify(set)}`, () => {
+      const { apiKeys, operatorKeys } = configOf('api', set);
+
+      const pairs = [...apiKeys, ...operatorKeys].map(({ name, token }) => `${name}:${token}`);
+      assert.equal(pairs.join(' '), expected);
+    });
+  }
 
   it('name no provider for the user, so that a Stripe key alone stops the start', () => {
     for (const service of ['api', 'payment']) {

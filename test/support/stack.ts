@@ -70,6 +70,7 @@ let secondApi: Promise<string> | undefined;
 const SHARED = {
   // `demo-token` is public, so it does not work with a proxy's headers.
   API_KEYS: 'demo:demo-token,other:other-token,hostile:hostile-token,demo:proxied-token',
+  OPERATOR_KEYS: 'ops:ops-token',
   SPLIT_ROLES: 'off',
 };
 

@@ -8,7 +8,7 @@ import { isFromOutside } from '../../platform/http/local-host.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
 import { rawValues } from '../../platform/http/well-formed.ts';
-import { DEMO_TOKENS } from '../../platform/payment-config.ts';
+import { DEMO_TOKENS } from '../../platform/demo-tokens.ts';
 import type { RateLimits } from './rate-limits.ts';
 import type { StoredTokens } from './stored-tokens.ts';
 

@@ -5,7 +5,7 @@ import type { OpenAPIV3_1 } from 'openapi-types';
 import type { Config, Credential } from '../../platform/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { isFromOutside } from '../../platform/http/local-host.ts';
-import { DEMO_TOKENS } from '../../platform/payment-config.ts';
+import { DEMO_TOKENS } from '../../platform/demo-tokens.ts';
 
 export const DOCS = '/docs';
 

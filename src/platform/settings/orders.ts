@@ -1,4 +1,5 @@
 /** Settings for the API's clients, the command line, and the processing of orders. */
+import { UNSET_IN_COMPOSE } from '../demo-tokens.ts';
 import { DEFAULT_STEP_WAIT_SECONDS } from '../../domain/added-steps.ts';
 import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../../domain/limits.ts';
 import { STEP_EXECUTIONS } from '../../saga/model/index.ts';
@@ -28,19 +29,22 @@ const MAX_STEP_WAIT_SECONDS = 1_209_600;
 
 const encryptionKeys = { read: readEncryptionKeys };
 
+const tokenPairs: typeof credentials = {
+  read: (from, name) => (from.text(name) === UNSET_IN_COMPOSE ? [] : credentials.read(from, name)),
+};
+
 export const CLIENTS = {
-  apiKeys: setting('API_KEYS', credentials, {
+  apiKeys: setting('API_KEYS', tokenPairs, {
     usedBy: ['api'],
     description: [
-      'Comma-separated tenant:token pairs. `npm start` on loopback uses demo:demo-token.',
+      'Comma-separated tenant:token pairs. Unset: see docs/demo.md#who-gets-the-demo-tokens.',
       'To store clients in Postgres instead, see `npx order-saga clients --help`.',
     ],
     compose: 'own default',
   }),
-  operatorKeys: setting('OPERATOR_KEYS', credentials, {
+  operatorKeys: setting('OPERATOR_KEYS', tokenPairs, {
     usedBy: ['api'],
-    description:
-      'Comma-separated name:token pairs of operators. `npm start` on loopback uses ops:ops-token.',
+    description: 'Comma-separated name:token pairs of operators.',
     compose: 'own default',
   }),
   rateLimitPerMinute: setting('RATE_LIMIT_PER_MINUTE', integer(600, 1, 1_000_000_000), {

@@ -30,6 +30,7 @@ describe('Schemathesis on a live stack, with all checks', () => {
     folder = temporaryFolder('schema');
     stack = await startStack({
       API_KEYS: 'demo:demo-token,other:other-token',
+      OPERATOR_KEYS: 'ops:ops-token',
       RATE_LIMIT_PER_MINUTE: '1000000',
       STEP_TIMEOUT_MS: '1000',
       STEP_DEADLINE_MS: '5000',

@@ -43,6 +43,7 @@ const SETTINGS = {
   PAYMENT_CAPABILITIES: 'pending,capture,refunds',
   WEBHOOK_ALLOW_PRIVATE: 'on',
   API_KEYS: 'demo:demo-token,other:other-token',
+  OPERATOR_KEYS: 'ops:ops-token',
 };
 
 /** The settings of a deployment that uses all features of its release. They do not change in the upgrade. */
