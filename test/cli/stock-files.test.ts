@@ -659,6 +659,12 @@ describe('order-saga stock, with counts and files,', () => {
       });
     }
 
+    it('finds its column also if a spreadsheet has written its name as words', async () => {
+      await load(fileOf(50, cellOf(0, 1)).replace('order_saga_reserved', 'Order Saga Reserved'));
+
+      assert.deepEqual(await available(), { A: 20, NEW: 6 });
+    });
+
     for (const [what, count, reserved, minutesAgo, afterOrders] of [
       ['a recent one that has what is available now', 20, 0, 1, -10],
       ['such a one whose other reading is above 0', 20, 25, 1, 15],

@@ -53,10 +53,10 @@ export async function readCounts(
   const { skuColumn = COLUMNS.sku, availableColumn = COLUMNS.available } = options;
   const namesCount = options.availableColumn !== undefined;
   const namesColumn = namesCount || options.skuColumn !== undefined;
+  const names = header.cells.map(columnName);
   const skuAt = indexOf(header, skuColumn);
   const countAt = indexOf(header, availableColumn);
-  const reservedAt = indexOf(header, COLUMNS.reserved);
-  const names = header.cells.map(columnName);
+  const reservedAt = indexOf(header, COLUMNS.reserved, (name) => name.replaceAll(/[ -]/g, '_'));
   const doubts = createDoubtFinder(header, skuAt, countAt, options);
   const separators: Separators = { decimals: new Map(), groups: new Map(), readings: new Map() };
   /** Counts stay text at first, because a later cell of their column may decide how to read them. */
@@ -174,8 +174,12 @@ function sumOf(first: CountRow, row: CountRow, { sumRows }: TableOptions): Count
   throw new Error(`the rows of this SKU must add up to at most ${STOCK_LIMITS.units}`);
 }
 
-function indexOf({ line, cells }: Header, column: string): number {
-  const names = cells.map(columnName);
+function indexOf(
+  { line, cells }: Header,
+  column: string,
+  respell = (name: string) => name,
+): number {
+  const names = cells.map(columnName).map(respell);
   const index = names.indexOf(columnName(column));
   if (index === names.lastIndexOf(columnName(column))) return index;
   throw new Error(`line ${line}: two columns are named ${column}. Rename one.`);
