@@ -54,9 +54,10 @@ export async function readCounts(
   const namesCount = options.availableColumn !== undefined;
   const namesColumn = namesCount || options.skuColumn !== undefined;
   const names = header.cells.map(columnName);
-  const skuAt = indexOf(header, skuColumn);
-  const countAt = indexOf(header, availableColumn);
-  const reservedAt = indexOf(header, COLUMNS.reserved, (name) => name.replaceAll(/[ -]/g, '_'));
+  const skuAt = indexOf(names, skuColumn, header);
+  const countAt = indexOf(names, availableColumn, header);
+  const joinedNames = names.map((name) => name.replaceAll(/[ -]/g, '_'));
+  const reservedAt = indexOf(joinedNames, COLUMNS.reserved, header);
   const doubts = createDoubtFinder(header, skuAt, countAt, options);
   const separators: Separators = { decimals: new Map(), groups: new Map(), readings: new Map() };
   /** Counts stay text at first, because a later cell of their column may decide how to read them. */
@@ -174,12 +175,7 @@ function sumOf(first: CountRow, row: CountRow, { sumRows }: TableOptions): Count
   throw new Error(`the rows of this SKU must add up to at most ${STOCK_LIMITS.units}`);
 }
 
-function indexOf(
-  { line, cells }: Header,
-  column: string,
-  respell = (name: string) => name,
-): number {
-  const names = cells.map(columnName).map(respell);
+function indexOf(names: readonly string[], column: string, { line }: Header): number {
   const index = names.indexOf(columnName(column));
   if (index === names.lastIndexOf(columnName(column))) return index;
   throw new Error(`line ${line}: two columns are named ${column}. Rename one.`);
