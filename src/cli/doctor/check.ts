@@ -30,7 +30,7 @@ export async function check(
     return { name, ...(await inspect()) };
   } catch (error) {
     if (error instanceof Skipped)
-      return { name, state: 'warn', detail: 'not checked', isSkipped: true };
+      return { name, state: 'fail', detail: 'not checked', isSkipped: true };
     return { name, ...fail(reasonOf(error), todo) };
   }
 }
