@@ -21,7 +21,7 @@ export const LAST_RELEASE: Release = { format: 9, commit: 'a7e0a208' };
 const FORMATS: readonly Release[] = [
   { format: 1, commit: 'de654b5' },
   { format: 2, commit: 'dd6131c', node: 22 },
-  { format: 3, commit: 'e5bd038' },
+  { format: 3, commit: 'e5bd038', node: 22 },
   { format: 4, commit: '75c3d551' },
   { format: 5, commit: 'a194c112' },
   { format: 6, commit: '6c75c5b1' },
