@@ -192,9 +192,7 @@ describe('/openapi.json', () => {
     });
 
     it('the same order type in a list as on its own', () => {
-      const { properties } = document.components!.schemas![
-        'OrderList'
-      ] as OpenAPIV3_1.SchemaObject;
+      const { properties } = document.components!.schemas!['OrderList'] as OpenAPIV3_1.SchemaObject;
 
       assert.deepEqual(properties?.['orders'], {
         type: 'array',

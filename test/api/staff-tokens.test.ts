@@ -32,7 +32,9 @@ const HOLDERS: readonly Holder[] = [
 // Stated here and not read from the policies, so that a wrong declaration fails.
 const POSTS_THAT_ONLY_READ = ['/codec/decode'];
 const OF_ALL_TENANTS = /^\/(?:codec|desk\/faults)/;
-const namesOrder = (url: string): boolean => url.includes(':orderId') || url === '/desk/ledgers';
+const WITH_ORDER_QUERY = ['/desk/ledgers', '/desk/faults/release'];
+const namesOrder = (url: string): boolean =>
+  url.includes(':orderId') || WITH_ORDER_QUERY.includes(url);
 
 describe('staff tokens', () => {
   const declared: RouteOptions[] = [];
@@ -92,7 +94,7 @@ describe('staff tokens', () => {
     return {
       method: method as NonNullable<InjectOptions['method']>,
       url: url.replaceAll(/:(\w+)/g, (_match, name: string) => ids[name] ?? 'unknown'),
-      ...(url === '/desk/ledgers' && { query: { orderId: ids['orderId']! } }),
+      ...(WITH_ORDER_QUERY.includes(url) && { query: { orderId: ids['orderId']! } }),
       headers: { ...as(token), 'idempotency-key': randomUUID() },
       ...(hasBody && { payload: body }),
     };
