@@ -281,26 +281,23 @@ describe('step activities', () => {
       'out_of_stock',
       'voided',
       'nope',
-      '',
       false,
       402,
     ].map((status) => [{ status }, 'StepUnknown'] as const),
     [{ status: 'succeeded', state: 'blocked' }, 'StepUnknown'],
     ...[
-      'authorized',
-      'Authorised',
-      'requires_capture',
+      'Captured',
       'submitted_for_settlement',
       'accepted',
       'active',
       'allocated',
-      'returned',
+      '',
       'already-paid',
       true,
       201,
       null,
     ].map((status) => [{ status }, 'done'] as const),
-    [{ state: 'held', success: true }, 'done'],
+    [{ state: 'ok', success: true }, 'done'],
     [{ error: null }, 'done'],
     [{ error: [] }, 'done'],
     [{ error: { code: 0, message: '' } }, 'done'],
@@ -323,7 +320,7 @@ describe('step activities', () => {
   }
 
   it('takes "refunded" and "released" as a success only of a refund or a return', async () => {
-    for (const status of ['refunded', 'released']) {
+    for (const status of ['refunded', 'partially_refunded', 'released', 'returned']) {
       respond = script({ status: 201, body: { ...DONE.body, refundKey: REFUND.key, status } });
 
       const results = [
@@ -336,6 +333,25 @@ describe('step activities', () => {
       ];
 
       assert.deepEqual(results, ['StepUnknown', 'StepUnknown', 'done', 'done']);
+    }
+  });
+
+  it('takes a hold as a success of a charge or a reservation, but not of a capture or a refund', async () => {
+    for (const status of [200, 201]) {
+      for (const state of ['authorized', 'Authorised', 'held', 'requires_capture']) {
+        const keys = { orderId: CHARGE.orderId, refundKey: REFUND.key };
+        respond = script({ status, body: { ...DONE.body, ...keys, state } });
+
+        const results = [
+          await resultOf(() => run('chargePayment', { ...CHARGE, capture: 'manual' })),
+          await resultOf(() => run('chargePayment', CHARGE)),
+          await resultOf(() => run('reserveInventory', RESERVATION)),
+          await resultOf(() => run('capturePayment', REFUND)),
+          await resultOf(() => run('refundAmount', { ...REFUND, amountMinor: 1_000 })),
+        ];
+
+        assert.deepEqual(results, ['done', 'done', 'done', 'StepUnknown', 'StepUnknown']);
+      }
     }
   });
 

@@ -7,12 +7,21 @@ import type { Body, ServiceResponse } from './response.ts';
 const SUCCESSES: readonly string[] = [
   ...['ok', 'success', 'successful', 'succeeded', 'done', 'complete', 'completed', 'confirmed'],
   ...['created', 'accepted', 'approved', 'active', 'true', '200', '201'],
-  ...['authorized', 'authorised', 'held', 'requires_capture', 'submitted_for_settlement'],
-  ...['charged', 'captured', 'paid', 'settled', 'reserved', 'allocated', 'returned'],
+  ...['charged', 'captured', 'submitted_for_settlement', 'paid', 'settled'],
+  ...['reserved', 'allocated'],
 ];
 
+/** After a capture, a refund or a return, these say that nothing has moved. */
+const HELD: readonly string[] = ['authorized', 'authorised', 'held', 'requires_capture'];
+
 /** These are a success only of a refund or a return. After a charge or a reservation, they say that it is gone. */
-const GIVEN_BACK: readonly string[] = ['refunded', 'released', 'restocked'];
+const GIVEN_BACK: readonly string[] = [
+  'refunded',
+  'partially_refunded',
+  'released',
+  'restocked',
+  'returned',
+];
 
 interface ForwardCall {
   readonly path: string;
@@ -21,9 +30,11 @@ interface ForwardCall {
 }
 
 function isSuccess(value: unknown, { path }: Pick<ForwardCall, 'path'>): boolean {
-  const word = textOf(value ?? 'ok').replace(/^already[-_]/, '');
-  const givesBack = path.endsWith('/refunds') || path.endsWith('/returns');
-  return SUCCESSES.includes(word) || (givesBack && GIVEN_BACK.includes(word));
+  const word = textOf(value ?? '').replace(/^already[-_]/, '');
+  // Go sends "" for a field that is not set.
+  if (word === '' || SUCCESSES.includes(word)) return true;
+  if (path.endsWith('/refunds') || path.endsWith('/returns')) return GIVEN_BACK.includes(word);
+  return HELD.includes(word) && !path.endsWith('/capture');
 }
 
 /**
