@@ -100,8 +100,10 @@ type Reading = 'as it stands' | 'unedited' | 'before the orders' | 'already true
 /** The first rule that applies decides. */
 function readingOf({ available, exported }: Count, { onHand, reserved }: Units): Reading {
   if (exported === undefined) return 'as it stands';
-  // An export shows an oversold SKU as 0.
-  if (available === Math.max(onHand - exported.reserved, 0)) return 'unedited';
+  if (available + exported.reserved === onHand) return 'unedited';
+  // An export shows an oversold SKU as 0. If that SKU has units to sell now, someone may as well have typed the 0.
+  if (available === 0 && onHand < exported.reserved)
+    return onHand <= reserved ? 'unedited' : 'ambiguous';
   if (reserved === exported.reserved) return 'as it stands';
   const isAvailableNow = available === Math.max(onHand - reserved, 0);
   if (!exported.isRecent) return isAvailableNow ? 'already true' : 'ambiguous';

@@ -669,6 +669,7 @@ describe('order-saga stock, with counts and files,', () => {
       ['a recent one that has what is available now', 20, 0, 1, -10],
       ['such a one whose other reading is above 0', 20, 25, 1, 15],
       ['a recent one that would go below 0', 29, 0, 1, -1],
+      ['a 0 that may be typed, or may be from when the SKU was oversold', 0, 55, 1, 25],
       ['an old one with another count', 60, 0, 61, 30],
       ['such a one without a time', 60, 0, undefined, 30],
     ] as const) {
@@ -724,6 +725,9 @@ describe('order-saga stock, with counts and files,', () => {
   for (const [file, ...flags] of [
     ['sku,name,available\nA,"Best, big mug,5\nC,Pipe 12",7'],
     ['sku,name,qty\nTEE,"Best tee,\nC,Pipe 12",7', '--available-column', 'qty'],
+    ['sku,name,available\nTEE,"Best tee,\nC,Pipe 12",7'],
+    ['sku,name,available,note\nA,"Best mug,5\nC,Pipe 12",7,x'],
+    ['sku,name,available,note\nA,"Best mug,5\nC,Pipe 12",7,x', '--sku-column', 'sku'],
     ['sku,available,name,note\nA,5,"Best mug\nC,7,Pipe 12"', '--sku-column', 'sku'],
   ] as const) {
     it(`rejects the joined rows of ${JSON.stringify(file)}`, async () => {

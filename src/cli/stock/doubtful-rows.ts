@@ -17,7 +17,7 @@ export function createDoubtFinder(
   { delimiter, cells: names }: Header,
   skuAt: number,
   countAt: number,
-  options: { readonly availableColumn?: string; readonly sumRows?: boolean },
+  options: { readonly sumRows?: boolean },
 ): { add: (row: Row) => void; finish: () => readonly Finding[] } {
   const doubts: Finding[] = [];
   /** Rows such as `NAIL,1,250`, which are doubtful unless the next column holds numbers. */
@@ -27,9 +27,6 @@ export function createDoubtFinder(
   /** The line of each row, by its hash. Two warehouses may have the same row only if it has no further column. */
   const lineOf = new Map<string, number>();
   const seen = { rows: 0, longSplits: 0, numbers: false, text: false };
-
-  const isCount = (cell: string): boolean =>
-    NUMBER.test(cell) || (options.availableColumn !== undefined && NO_COUNT.test(cell));
 
   /** Two stray quotes join rows, so even the first line is a whole row. A real cell of several lines divides one row. */
   function swallowedLines({ cells, raw }: Row): number {
@@ -42,8 +39,11 @@ export function createDoubtFinder(
       // A row with a stray quote is not quoted, so its name may have separators too.
       return parts.length > names.length && COUNT.test(count);
     };
-    const hasCount = [countAt, countAt - names.length].some((at) => isCount(first.at(at) ?? ''));
-    const isWhole = hasCount && first.length >= Math.min(names.length, cells.length);
+    const [own = '', fromEnd = ''] = [countAt, countAt - names.length].map((at) => first.at(at));
+    const hasCount = NUMBER.test(own) || NUMBER.test(fromEnd) || NO_COUNT.test(own);
+    const isFull = first.length >= Math.min(names.length, cells.length);
+    // A row may lack its last cells, but so does a text. That one needs a plain count.
+    const isWhole = isFull ? hasCount : COUNT.test(own);
     return isWhole && later.some(isRow) ? later.length : 0;
   }
 
