@@ -29,18 +29,16 @@ const parcels = new Set();
 
 /** Places the order, or reports the one that this key has already placed. */
 async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
+  if (typeof key !== 'string' || !/^[\da-f-]{36}$/.test(key) || !paymentMethod)
+    return rejected('A checkout needs a UUID as its key, and a payment method.');
+  if (isOld)
+    return (
+      (await placedWith(key)) ??
+      rejected('Your earlier attempt never reached us. Nothing was charged.')
+    );
   const priced = priceCart(cart);
-  if (!priced || typeof key !== 'string' || !/^[\w-]{32,64}$/.test(key) || !paymentMethod) {
-    return {
-      status: 'rejected',
-      detail: 'A checkout needs a key, a valid cart and a payment method.',
-    };
-  }
-  if (isOld && (await shop.orders.page({ q: key })).orders.length === 0)
-    return {
-      status: 'rejected',
-      detail: 'Your earlier attempt never reached us. Nothing was charged.',
-    };
+  // The catalog may have changed since this key placed its order.
+  if (!priced) return (await placedWith(key)) ?? rejected('We cannot sell what is in this bag.');
   // Stripe.js shows 3-D Secure on the page. The demo's bank is another page, which needs the way back.
   const order = {
     userId: 'guest',
@@ -51,27 +49,40 @@ async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
   try {
     const result = await shop.orders.place(order, { idempotencyKey: key, waitSeconds: 3 });
     // An order with a next action has not failed, and reading it would cost a second read at Stripe.
-    if (result.status !== 'processing' || result.nextAction) return result;
-    return (await failureOf(result)) ?? result;
+    if (result.status !== 'processing' || result.nextAction)
+      return { ...result, amount: priced.amount };
+    return await resultOf(result);
   } catch (error) {
-    // A page that was left open for days repeats its attempt after the response has expired.
-    if (error.type === 'idempotency-key-expired')
-      return { status: error.problem.orderStatus, orderId: error.orderId };
+    // A price has changed since, another tab has sent this key with another card, or the response has expired.
+    const isTaken = ['idempotency-key-reused', 'idempotency-key-expired'].includes(error.type);
+    const earlier = isTaken && (await placedWith(key));
+    if (earlier) return earlier;
     // After any other error an order may exist, so the page must keep its key.
     if (!['validation-failed', 'card-data-refused'].includes(error.type) || error.outcomeUnknown)
       throw error;
-    return { status: 'rejected', detail: error.message };
+    return rejected(error.message);
   }
+}
+
+const rejected = (detail) => ({ status: 'rejected', detail });
+
+/** Reports the order of a key, if it has one. `q` also matches a user or a reference, which are no secret. */
+async function placedWith(key) {
+  const { orders } = await shop.orders.page({ q: key });
+  const order = orders.find(({ userId, reference }) => userId !== key && reference !== key);
+  return order && resultOf(order);
 }
 
 /**
  * An order stays open until its refund is paid, which can take days. But once it compensates, it can no longer be
  * confirmed, so the customer need not wait. It has no `reason` yet, so its steps tell why.
  */
-async function failureOf({ orderId }) {
+async function resultOf({ orderId }) {
   const order = await shop.orders.get(orderId);
-  if (order.status !== 'compensating' && order.status !== 'needs_attention') return undefined;
-  return { status: 'failed', orderId, reason: reasonOf(order), ...order.failure };
+  const { status, amount, reason, nextAction, failure } = order;
+  if (status === 'compensating' || status === 'needs_attention')
+    return { status: 'failed', orderId, reason: reasonOf(order), ...failure };
+  return { status, orderId, amount, reason, ...(nextAction && { nextAction }), ...failure };
 }
 
 function reasonOf({ steps, cancelRequest }) {

@@ -9,14 +9,15 @@ const HOUR_MS = 60 * 60_000;
 const read = (name) => JSON.parse(localStorage.getItem(name));
 const write = (name, value) => localStorage.setItem(name, JSON.stringify(value));
 
-export const savedCart = () => read('cart') ?? {};
+/** A cart has its key from the start, so two tabs that pay for it at the same moment send the same key. */
+export const savedBag = () => read('bag') ?? { cart: {} };
 export const savedAttempt = () => read('attempt');
 
 /** How the last attempt ended, with its cart. It is kept so that a reload shows it again. */
 export const savedOutcome = () => read('outcome');
 
 export function saveCart(cart) {
-  write('cart', cart);
+  write('bag', { key: crypto.randomUUID(), cart });
   localStorage.removeItem('outcome');
 }
 
@@ -25,15 +26,17 @@ export function forgetOldOutcome() {
   if (Date.now() - savedOutcome()?.endedAt > HOUR_MS) localStorage.removeItem('outcome');
 }
 
-export function beginAttempt(cart, paymentMethod) {
+export function beginAttempt({ key, cart }, paymentMethod) {
   // Since the click, another tab may have begun to pay, or changed the bag.
-  if (savedAttempt() || JSON.stringify(cart) !== localStorage.getItem('cart')) return;
-  write('attempt', { key: crypto.randomUUID(), cart, paymentMethod, begunAt: Date.now() });
+  if (savedAttempt() || key !== savedBag().key) return;
+  write('attempt', { key, cart, paymentMethod, begunAt: Date.now() });
 }
 
 function endAttempt({ cart }, result) {
+  if (result.status === 'confirmed') localStorage.removeItem('bag');
+  // The next attempt needs a new key.
+  else saveCart(cart);
   write('outcome', { ...result, cart, endedAt: Date.now() });
-  if (result.status === 'confirmed') localStorage.removeItem('cart');
   localStorage.removeItem('attempt');
 }
 

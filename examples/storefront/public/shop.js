@@ -6,7 +6,7 @@ import {
   pause,
   saveCart,
   savedAttempt,
-  savedCart,
+  savedBag,
   savedOutcome,
   send,
 } from './checkout.js';
@@ -34,6 +34,11 @@ let nextAction;
 let actsAtOnce = false;
 let isCancelling = false;
 
+/** A bag may be older than the catalog. */
+const savedCart = () =>
+  Object.fromEntries(
+    Object.entries(savedBag().cart).filter(([sku]) => products.some((one) => one.sku === sku)),
+  );
 const totalOf = (cart) =>
   products.reduce((sum, { sku, price }) => sum + price * (cart[sku] ?? 0), 0);
 const isShort = (sku) => savedCart()[sku] >= tooMany[sku];
@@ -160,8 +165,8 @@ function showOutcome(outcome) {
   say('bad', ...explainFailure(outcome, products));
 }
 
-async function showReceipt({ orderId, cart }) {
-  const receipt = [`Thank you! You paid ${money(totalOf(cart))}.`, orderId];
+async function showReceipt({ orderId, amount }) {
+  const receipt = [`Thank you! You paid ${money(amount)}.`, orderId];
   const isShown = () => $('#status').textContent.includes(orderId);
   if (isShown()) return;
   say('good', ...receipt, 'Waiting for the warehouse…');
@@ -187,10 +192,10 @@ async function pay(event) {
 
 /** Two clicks share one wait for the payment method. Otherwise the slower one could start after the order has ended. */
 function newAttempt() {
-  const cart = savedCart();
+  const bag = { key: savedBag().key, cart: savedCart() };
   collecting ??= payments
     .collect()
-    .then((paymentMethod) => beginAttempt(cart, paymentMethod))
+    .then((paymentMethod) => beginAttempt(bag, paymentMethod))
     .finally(() => (collecting = undefined));
   render();
   return collecting;

@@ -263,6 +263,39 @@ describe('the storefront on the demo provider', function () {
       assert.deepEqual(await outcomes(), []);
     });
 
+    it('sends one key from two tabs that do not yet see each other’s attempt', async () => {
+      let isPaid = false;
+      await customer.page.route(
+        '**/api/checkout',
+        async (route) => void (isPaid = (await route.fetch()).ok()),
+      );
+      await customer.pay();
+      await until(() => isPaid);
+      await customer.page.evaluate(`localStorage.removeItem('attempt')`);
+      await customer.page.close();
+
+      const other = await customer.openTab(shop.url);
+      await other.payWith('A card with 3-D Secure');
+
+      await other.reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
+    it('sells the rest of a bag with a product that has left the catalog', async () => {
+      await customer.add(KETTLE);
+      await customer.page.route('**/api/shop', async (route) => {
+        const json = (await (await route.fetch()).json()) as { products: { name: string }[] };
+        const products = json.products.filter(({ name }) => name !== KETTLE);
+        await route.fulfill({ json: { ...json, products } });
+      });
+      await customer.page.reload();
+
+      await customer.pay();
+
+      await customer.reads('You paid $24.00');
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
     it('empties the bag in another tab once it is paid', async () => {
       const other = await customer.openTab(shop.url);
       await other.button('Pay $24.00').waitFor();
@@ -500,6 +533,32 @@ describe('the storefront on the demo provider', function () {
       await post('/api/checkout', { ...attempt, cart: { MUG: 2 } });
 
       assert.deepEqual(await outcomes(), ['confirmed, charge 4800']);
+    });
+
+    it('reports a key’s order, and its amount, also if the catalog has changed since', async () => {
+      const attempt = { key: randomUUID(), paymentMethod: 'pm_ok' };
+      await post('/api/checkout', { ...attempt, cart: { MUG: 1 } });
+
+      // To the server, these carts are one with a new price and one with a product that is gone.
+      for (const cart of [{ MUG: 2 }, { MUG: 1, GONE: 1 }]) {
+        const response = await post('/api/checkout', { ...attempt, cart });
+
+        assert.partialDeepStrictEqual(await response.json(), { status: 'confirmed', amount: 2400 });
+      }
+      assert.deepEqual(await outcomes(), ['confirmed, charge 2400']);
+    });
+
+    it('takes no order’s ID, user or reference as its key', async () => {
+      const [userId, reference] = [randomUUID(), randomUUID()];
+      const order = { userId, reference, amount: 500 };
+      const { orderId } = await shop.api.orders.place(order, { idempotencyKey: randomUUID() });
+
+      for (const key of [orderId, userId, reference]) {
+        const attempt = { key, cart: { MUG: 1 }, paymentMethod: 'pm_ok', isOld: true };
+
+        assert.match(await (await post('/api/checkout', attempt)).text(), /"rejected"/);
+      }
+      await shop.newOrders();
     });
 
     it('packs nothing for a webhook with a wrong signature', async () => {
