@@ -66,6 +66,18 @@ describe('the storefront on the demo provider', function () {
       return url;
     }
 
+    /** Pays, and loses the first response. */
+    async function payWithoutResponse(): Promise<void> {
+      let isPaid = false;
+      await customer.page.route(
+        '**/api/checkout',
+        async (route) => void (isPaid = (await route.fetch()).ok()),
+        { times: 1 },
+      );
+      await customer.pay();
+      await until(() => isPaid);
+    }
+
     beforeEach(async () => {
       customer = await visit(browser, shop);
       await customer.add(MUG);
@@ -93,15 +105,8 @@ describe('the storefront on the demo provider', function () {
     });
 
     it('finds the order after a reload that loses the response', async () => {
-      const { page, pay, reads } = customer;
-      let isPaid = false;
-      await page.route(
-        '**/api/checkout',
-        async (route) => void (isPaid = (await route.fetch()).ok()),
-        { times: 1 },
-      );
-      await pay();
-      await until(() => isPaid);
+      const { page, reads } = customer;
+      await payWithoutResponse();
 
       await page.reload();
 
@@ -230,13 +235,7 @@ describe('the storefront on the demo provider', function () {
 
     for (const minutes of [0, 61]) {
       it(`shows the receipt ${minutes} minutes after the tab was closed during the payment`, async () => {
-        let isPaid = false;
-        await customer.page.route(
-          '**/api/checkout',
-          async (route) => void (isPaid = (await route.fetch()).ok()),
-        );
-        await customer.pay();
-        await until(() => isPaid);
+        await payWithoutResponse();
         await customer.page.close();
         await customer.page.context().clock.setFixedTime(Date.now() + minutes * 60_000);
 
@@ -264,13 +263,7 @@ describe('the storefront on the demo provider', function () {
     });
 
     it('sends one key from two tabs that do not yet see each other’s attempt', async () => {
-      let isPaid = false;
-      await customer.page.route(
-        '**/api/checkout',
-        async (route) => void (isPaid = (await route.fetch()).ok()),
-      );
-      await customer.pay();
-      await until(() => isPaid);
+      await payWithoutResponse();
       await customer.page.evaluate(`localStorage.removeItem('attempt')`);
       await customer.page.close();
 
