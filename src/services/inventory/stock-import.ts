@@ -29,6 +29,8 @@ export function importStock(pool: pg.Pool, counts: readonly Count[]): Promise<Im
       return (await tx.query<R>(query)).rows;
     };
     await run(`set local statement_timeout = ${TIMEOUT_MS}`);
+    // With stale statistics, a nested loop could scan the table once for each SKU.
+    await run('set local enable_nestloop = off');
     // Two imports could deadlock over their new SKUs.
     await run(`select pg_advisory_xact_lock(hashtext('order-saga stock import'))`);
     const skus = counts.map(({ sku }) => sku);
@@ -59,7 +61,8 @@ export function importStock(pool: pg.Pool, counts: readonly Count[]): Promise<Im
 
 const INSERT = `
   insert into stock (sku, on_hand)
-  select * from unnest($1::text[], $2::integer[]) as item (sku, available) order by sku
+  select * from unnest($1::text[], $2::integer[]) as item (sku, available)
+  where not exists (select from stock where sku = item.sku) order by sku
   on conflict do nothing returning sku`;
 
 const LOCK = `
