@@ -287,7 +287,7 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
     const stuck = await placeStuckOrder();
     const [paid, open] = [await buy(), await placeOpenOrder()];
     const response = await resend(shop, paid, 'wait=60');
-    const stock = await cli('stock list --csv');
+    const stock = await cli('stock list --json');
     const orders = (await shop.get('/orders?limit=100')).json['orders'] as unknown[];
     await until(async () => (await countWorkflows()) === orders.length);
     await paste(backups.take(/pg_dump/));
@@ -320,7 +320,7 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
     );
     assert.deepEqual(others, []);
     assert.equal((await stat(join(shop.folder, 'backups', backup, 'orders.dump'))).mode & 0o077, 0);
-    assert.equal(await cli('stock list --csv'), stock);
+    assert.equal(await cli('stock list --json'), stock);
     assert.equal(await countWorkflows(), orders.length);
     assert.deepEqual(bytesOf(await resend(shop, paid, 'wait=60')), bytesOf(response));
     const refund = await requestRefund(shop, paid.orderId, { amount: 300 }, 'wait=60');
