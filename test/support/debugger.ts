@@ -39,14 +39,14 @@ export async function attachDebugger(port: number, lines: Readonly<Record<string
 
   async function setBreakpoints(script: Message['params']) {
     const { url, sourceMapURL } = script;
-    if (!sourceMapURL || url.includes('node_modules')) return;
-    const text = sourceMapURL.startsWith('data:')
-      ? Buffer.from(sourceMapURL.split(',')[1]!, 'base64')
-      : readFileSync(new URL(sourceMapURL, url));
-    const map = JSON.parse(text.toString()) as SourceMapPayload;
+    if (url.includes('node_modules')) return;
+    // Node runs a `.ts` file without a map, because stripping its types moves nothing.
+    const map = sourceMapURL ? mapAt(sourceMapURL, url) : undefined;
     for (const [file, line] of Object.entries(lines)) {
-      if (!map.sources.some((source) => source?.endsWith(file))) continue;
-      const place = placeOf(new SourceMap(map), script.endLine, file, line);
+      if (!(map?.sources ?? [url]).some((source) => source?.endsWith(file))) continue;
+      const place = map
+        ? placeOf(new SourceMap(map), script.endLine, file, line)
+        : { lineNumber: line };
       const { result } = await call('Debugger.setBreakpointByUrl', { url, ...place });
       breakpoints.set(result.breakpointId, file);
     }
@@ -67,6 +67,13 @@ export async function attachDebugger(port: number, lines: Readonly<Record<string
   await Promise.all(scripts.values());
   await call('Runtime.runIfWaitingForDebugger');
   return { hits, detach: () => socket.close() };
+}
+
+function mapAt(sourceMapUrl: string, scriptUrl: string): SourceMapPayload {
+  const text = sourceMapUrl.startsWith('data:')
+    ? Buffer.from(sourceMapUrl.split(',')[1]!, 'base64')
+    : readFileSync(new URL(sourceMapUrl, scriptUrl));
+  return JSON.parse(text.toString()) as SourceMapPayload;
 }
 
 /** Node's source maps lead only from the generated code to its source, so this walks each line from its end. */
