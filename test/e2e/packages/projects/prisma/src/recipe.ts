@@ -34,7 +34,7 @@ await Promise.all([create(), create()]);
 assert.equal(await count(), 1);
 
 await compensateOnce(pool, { key: 'undo', owner: 'me', stepKey: 'step' }, async (tx) => {
-  await prismaOn(tx).orm.public.Org.where({ slug: 'a' }).delete();
+  await prismaOn(tx).orm.public.Org.where({ slug: 'a' }).deleteAndCount();
 });
 assert.equal(await count(), 0);
 await pool.end();
