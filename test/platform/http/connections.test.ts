@@ -174,10 +174,14 @@ describe('an HTTP server’s connections', () => {
   });
 
   it('serve a pipelined request during shutdown', async () => {
+    const accepted: Socket[] = [];
+    app.server.on('connection', (one) => accepted.push(one));
     const [socket, unsent] = (await idle(2)) as [Socket, Socket];
     socket.write('GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET /stream HTTP/1.1\r\nHost: a\r\n\r\n');
     unsent.write('GET /healthz HTTP/1.1\r\n');
     await until(() => stream.listenerCount('close') > 0);
+    // The shutdown would reset a connection whose bytes the server has not read yet.
+    await until(() => accepted.filter(({ bytesRead }) => bytesRead > 0).length === 2);
 
     const closed = app.close();
     // By then, every connection without a complete request has been closed.
