@@ -92,7 +92,7 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
     raceCheck('capture', 'captures a hold once, under any key', async (order) => {
       await authorize(order);
       for (const response of await concurrently((index) => calls.capture(order, index % 2))) {
-        assertFields(response, 201, { chargeKey: order.key, amount });
+        assertFields(response, 201, { chargeKey: order.key, amount }, '/capture');
       }
       await calls.requireEntries(order, [held, charged]);
       assertOutcome(await service.compensate(order), 'refunded');
@@ -135,7 +135,7 @@ function refundChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   const part = Math.floor(amount / 4) + 1;
   const [charged, partly] = [`charge ${amount}`, `refund ${part}`];
   const assertRefunded = (response: ServiceResponse): void =>
-    assertFields(response, 201, { amount: part, status: 'succeeded' });
+    assertFields(response, 201, { amount: part, status: 'succeeded' }, '/refunds');
   return [
     raceCheck('refund', 'makes a partial refund once per key', async (order) => {
       await calls.charge(order);

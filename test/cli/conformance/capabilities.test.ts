@@ -194,8 +194,8 @@ describe('conformance of capabilities', () => {
   afterEach(() => void Object.assign(payments, good));
   after(() => service.stop());
 
-  const checks = () => {
-    const address = { url: `http://127.0.0.1:${service.port}`, token: undefined };
+  const checks = ({ port } = service) => {
+    const address = { url: `http://127.0.0.1:${port}`, token: undefined };
     const caller = createCaller(address, CONTRACTS.payment, 0);
     return capabilityChecksOf(caller, CONTRACTS.payment, PAYMENT_CAPABILITIES);
   };
@@ -223,6 +223,28 @@ describe('conformance of capabilities', () => {
       assert.match(finding.seen ?? '', says);
     });
   }
+
+  it('a service whose capture says that the money is only held breaks capture', async () => {
+    const holding = await startService('payment', (deps) =>
+      createPaymentApp(deps, createDemoLedger(deps.pool), {}).addHook(
+        'onSend',
+        ({ url }, { statusCode }, body: string) => {
+          const isCapture = statusCode === 201 && url.endsWith('/capture');
+          return Promise.resolve(isCapture ? body.replace(/}$/, ',"state":"authorized"}') : body);
+        },
+      ),
+    );
+    try {
+      const [finding] = await runChecks(
+        checks(holding).filter(({ clause }) => clause === 'capture'),
+      );
+
+      assert.equal(finding?.isKept, false);
+      assert.match(finding.seen ?? '', /its "state" is authorized/);
+    } finally {
+      await holding.stop();
+    }
+  });
 
   describe('the command line', () => {
     const url = ['--url', 'http://own.test'];
