@@ -3,11 +3,8 @@ import { parseConfig, required } from '../platform/config.ts';
 import type { Config, Environment } from '../platform/config.ts';
 import { DEMO_OPERATOR, DEMO_TENANT, getsDemoTokens } from '../platform/demo-tokens.ts';
 import { isLoopback } from '../platform/http/local-host.ts';
-import {
-  isLiveKey,
-  PAYMENT_CAPABILITIES,
-  requireNamedProvider,
-} from '../platform/payment-config.ts';
+import { PAYMENT_CAPABILITIES, requireNamedProvider } from '../platform/payment-config.ts';
+import { isLiveKey } from '../platform/stripe-keys.ts';
 import { SETTINGS } from '../platform/settings/index.ts';
 import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.ts';
 import { ALL_SERVERS } from '../platform/settings/setting.ts';

@@ -1,11 +1,12 @@
 /** The random tokens of a stack that gets no demo tokens. They stay in its data folder, so a restart keeps them. */
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseConfig } from '../platform/config.ts';
 import { DEMO_OPERATOR, DEMO_TENANT } from '../platform/demo-tokens.ts';
 import { mintToken } from '../platform/tokens.ts';
 import type { StackSettings } from './environment.ts';
 import { exists } from './exists.ts';
+import { writeSecret } from './secret-file.ts';
 
 const KINDS = [
   ['API_KEYS', DEMO_TENANT.name, 'tenant-token'],
@@ -26,10 +27,6 @@ export async function withOwnTokens<S extends StackSettings>(settings: S): Promi
 }
 
 async function tokenIn(path: string): Promise<string> {
-  if (!(await exists(path))) {
-    // The rename keeps a full disk or a kill from leaving an empty token.
-    await writeFile(`${path}.new`, `${mintToken()}\n`, { mode: 0o600, flush: true });
-    await rename(`${path}.new`, path);
-  }
+  if (!(await exists(path))) await writeSecret(path, mintToken());
   return (await readFile(path, 'utf8')).trim();
 }

@@ -1,4 +1,5 @@
 /** The public tokens of a trial, and when a deployment gets them without asking. */
+import { isTestKey } from './stripe-keys.ts';
 import type { Credential } from './variables.ts';
 
 /** An idempotency key belongs to its tenant, so the name must stay when a shop's token replaces the public one. */
@@ -23,10 +24,5 @@ export interface Trial {
 }
 
 /** Whether nothing suggests a real shop. A proxy that adds no header would let anybody use the public tokens. */
-export const getsDemoTokens = ({
-  hasOwnTokens,
-  isBundled,
-  provider,
-  stripeKey = '',
-}: Trial): boolean =>
-  !hasOwnTokens && isBundled && (provider !== 'stripe' || /^[sr]k_test_/.test(stripeKey.trim()));
+export const getsDemoTokens = ({ hasOwnTokens, isBundled, provider, stripeKey }: Trial): boolean =>
+  !hasOwnTokens && isBundled && (provider !== 'stripe' || isTestKey(stripeKey));

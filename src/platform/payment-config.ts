@@ -1,6 +1,7 @@
 import { DEMO_TOKENS } from './demo-tokens.ts';
 import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.ts';
 import { readSection } from './settings/setting.ts';
+import { isLiveKey } from './stripe-keys.ts';
 import { ConfigError } from './variables.ts';
 import type { Credential, Variables } from './variables.ts';
 
@@ -21,8 +22,6 @@ export function requireNamedProvider({ provider, stripe }: PaymentConfig): void 
     'PAYMENT_PROVIDER must be set, because STRIPE_SECRET_KEY is: stripe to charge with that key, or demo to ignore it.',
   ]);
 }
-
-export const isLiveKey = (key = ''): boolean => /^[sr]k_live_/.test(key.trim());
 
 /** An unknown separator leaves two secrets in one, or stays at the end of the first. */
 const areSigningSecrets = (secrets: readonly string[]): boolean =>

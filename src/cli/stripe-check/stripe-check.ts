@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline/promises';
 import { parseConfig } from '../../platform/config.ts';
+import { isTestKey } from '../../platform/stripe-keys.ts';
 import { InvalidRequest } from '../../services/payment/adapter/provider-errors.ts';
 import { createStripeClient } from '../../services/payment/stripe/client.ts';
 import { createStripeProvider } from '../../services/payment/stripe/provider.ts';
@@ -45,7 +46,7 @@ async function runChecks(
   { browser, patience }: StripeCheckOptions,
 ): Promise<ExitCode> {
   const config = parseConfig(env, USES.stripe);
-  if (!/^[sr]k_test_/.test(config.payments.stripe.secretKey ?? '')) {
+  if (!isTestKey(config.payments.stripe.secretKey)) {
     throw new Error(
       'STRIPE_SECRET_KEY must be a test key, which begins with sk_test_ or rk_test_.',
     );

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
@@ -7,6 +7,7 @@ import { startChild } from '../process/child.ts';
 import type { Child } from '../process/child.ts';
 import { execute } from '../process/exec.ts';
 import { startFailure, waitForStart } from '../process/readiness.ts';
+import { writeSecret } from '../secret-file.ts';
 import { removeStaleLock } from './lock.ts';
 import { chownTo, passwordFile, placeCluster } from './place.ts';
 import type { Cluster } from './place.ts';
@@ -102,9 +103,7 @@ async function passwordOf(dataDir: string, cluster: Cluster): Promise<string> {
       });
     }
     const password = randomBytes(24).toString('hex');
-    // Write atomically. On a full disk, a partial file would block every later start.
-    await writeFile(`${path}.new`, `${password}\n`, { mode: 0o600 });
-    await rename(`${path}.new`, path);
+    await writeSecret(path, password);
     return password;
   }
 }
