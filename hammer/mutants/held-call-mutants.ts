@@ -1,7 +1,7 @@
 import type { TestMutant, Tests } from './mutant.ts';
 
-const FACTS = 'src/domain/money-facts.ts';
-const DUES = 'src/domain/held-resolves.ts';
+const FACTS = 'src/domain/account/money-facts.ts';
+const DUES = 'src/domain/account/held-resolves.ts';
 const REVIEW = 'src/orders/mirror/held-resolves.ts';
 const CALLS = 'src/orders/store/held-calls.ts';
 
@@ -82,7 +82,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: domain('leaves what it does not need'),
     edits: [
       {
-        file: 'src/domain/order-money.ts',
+        file: 'src/domain/account/order-money.ts',
         find: 'amount > 0 ? { ...one, amount } : []',
         replace: 'amount > 0 ? one : []',
       },

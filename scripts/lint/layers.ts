@@ -53,6 +53,9 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 const PUBLISHED = ENTRY_POINTS.map((name) => `saga/${name}/index.ts`);
 const FOR_THE_APP = [...PUBLISHED, 'saga/internal/index.ts', 'saga/internal/temporal.ts'];
 
+const ACCOUNT = 'src/domain/account';
+const ACCOUNT_INDEX = `${ACCOUNT}/index.ts`;
+
 const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
 
 export const layers: Rule = {
@@ -82,6 +85,13 @@ function violationOf(file: string, imported: string): string | undefined {
   if (isIn(file, 'src/saga') && PUBLISHED.some((entry) => imported === `src/${entry}`)) {
     return "An entry point is for the package's users. Import the file that defines the name.";
   }
+  if (
+    isIn(file, 'src') &&
+    !isIn(file, ACCOUNT) &&
+    isIn(imported, ACCOUNT) &&
+    imported !== ACCOUNT_INDEX
+  )
+    return `Import the rules of money from ${ACCOUNT_INDEX}.`;
   const [folder, allowed] = Object.entries(LAYERS).find(([one]) => isIn(file, `src/${one}`)) ?? [];
   if (folder === undefined || allowed === undefined) return undefined;
   if (placesOf(folder, allowed).some((place) => isIn(imported, `src/${place}`))) return undefined;

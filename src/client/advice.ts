@@ -1,13 +1,12 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
+import type { OrderMoney, ReturnedRefund } from '../domain/account/index.ts';
 import { isAddedStep } from '../domain/added-steps.ts';
 import type { Attention } from '../domain/attention.ts';
 import { amountDisputed, rulesOutRefunds } from '../domain/dispute.ts';
 import { HELD_BECAUSE } from '../domain/failures.ts';
-import type { OrderMoney } from '../domain/money-statement.ts';
 import { formatMoney } from '../domain/money.ts';
 import { partialCaptureAdvice } from '../domain/partial-capture.ts';
 import { reportsRejection } from '../domain/rejections.ts';
-import type { ReturnedRefund } from '../domain/returned-refunds.ts';
 import type { OrderDocument } from '../orders/documents.ts';
 import type { StepRecord } from '../saga/model/index.ts';
 import { shopNameOf } from './order.ts';

@@ -2,12 +2,16 @@
  * The one thing that an operator does after a resolve. The CLI and the console show the same sentence, which follows the
  * step's state. docs/operations.md#who-pays-after-a-resolve lists them.
  */
+import {
+  amountLeftOf,
+  isKnownCharged,
+  isLeftToOperator,
+  isLive,
+  totalOf,
+} from '../domain/account/index.ts';
 import { amountDisputed, rulesOutRefunds } from '../domain/dispute.ts';
-import { isLive, totalOf } from '../domain/money-facts.ts';
-import { isKnownCharged } from '../domain/money-statement.ts';
 import { formatMoney } from '../domain/money.ts';
 import { partialCaptureAdvice } from '../domain/partial-capture.ts';
-import { amountLeftOf, isLeftToOperator } from '../domain/refund-totals.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.ts';
 import { shopNameOf } from './order.ts';
 

@@ -1,6 +1,6 @@
+import { isAuthorization } from '../domain/account/index.ts';
+import type { CancelCause } from '../domain/account/index.ts';
 import { declaredNameOf, isShopStep } from '../domain/added-steps.ts';
-import type { CancelCause } from '../domain/money-gone.ts';
-import { isHold } from '../domain/money-statement.ts';
 import { formatMoney } from '../domain/money.ts';
 import type { ActionDocument, OrderDocument, StepDocument } from '../orders/documents.ts';
 import { isFinal, isWaiting } from '../saga/model/index.ts';
@@ -60,7 +60,7 @@ const inWords = (identifier: string): string =>
 export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {
   const capture = steps.find((step) => step.name === 'capture');
   if (name !== 'payment' || capture === undefined) return labelsOf(name);
-  if (isHold(steps)) return { run: 'Authorize', compensate: 'Release hold' };
+  if (isAuthorization(steps)) return { run: 'Authorize', compensate: 'Release hold' };
   const isCharged =
     capture.state === 'done' ||
     steps.some((step) => step.name === name && step.compensationOutcome === 'refunded');

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { sagaMoneyStatement } from '../domain/money-statement.ts';
+import { sagaMoneyStatement } from '../domain/account/index.ts';
 import { formatMoney } from '../domain/money.ts';
 import { mintOrderId } from '../domain/order-id.ts';
 import type { Order } from '../domain/order.ts';

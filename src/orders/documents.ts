@@ -1,10 +1,15 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
+import {
+  amountCapturedOf,
+  compensationOutcomeOf,
+  disputeHistoryOf,
+  isPaidOutside,
+  resolveOf,
+  returnedRefundsIn,
+  termsOf,
+} from '../domain/account/index.ts';
+import type { Hold, Settlement } from '../domain/account/index.ts';
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.ts';
-import { amountCapturedOf, disputeHistoryOf, resolveOf } from '../domain/money-facts.ts';
-import type { Hold, Settlement } from '../domain/money-facts.ts';
-import { compensationOutcomeOf } from '../domain/money-statement.ts';
-import { isPaidOutside, termsOf } from '../domain/resolve-terms.ts';
-import { returnedRefundsIn } from '../domain/returned-refunds.ts';
 import { isWaiting } from '../saga/model/index.ts';
 import type { Intervention, StepRecord } from '../saga/model/index.ts';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.ts';

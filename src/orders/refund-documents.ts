@@ -1,11 +1,16 @@
 /** Refunds as clients see them. */
-import { failureCodeOf, isLive, resolveOf, totalOf } from '../domain/money-facts.ts';
-import { paymentWarning } from '../domain/money-statement.ts';
+import {
+  failureCodeOf,
+  isLive,
+  paymentWarning,
+  resolveOf,
+  totalOf,
+  whyOwedAgain,
+} from '../domain/account/index.ts';
+import type { Money, OtherRefund } from '../domain/account/index.ts';
 import { formatMoney } from '../domain/money.ts';
-import type { Money, OtherRefund } from '../domain/order-money.ts';
 import type { ReportedRefund } from '../domain/payment-contract.ts';
 import type { Refund } from '../domain/refund.ts';
-import { whyOwedAgain } from '../domain/resolve-covers.ts';
 import { pendingSteps, withNotes } from '../saga/model/index.ts';
 import { refundSaga } from '../workflows/refund-saga.ts';
 import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.ts';

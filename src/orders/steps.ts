@@ -1,6 +1,5 @@
+import { compensationOutcomeOf, paymentStepOf } from '../domain/account/index.ts';
 import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.ts';
-import { paymentStepOf } from '../domain/money-facts.ts';
-import { compensationOutcomeOf } from '../domain/money-statement.ts';
 import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.ts';
 import type { StepRecord } from '../saga/model/index.ts';
 import type { SagaRow } from '../saga/postgres/index.ts';

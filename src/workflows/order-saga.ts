@@ -1,11 +1,11 @@
 import type { Activities } from '../activities/index.ts';
+import { isOnlyAuthorized, sagaMoneyStatement } from '../domain/account/index.ts';
 import {
   declaredNameOf,
   DEFAULT_STEP_WAIT_SECONDS,
   ORDER_REJECTED,
 } from '../domain/added-steps.ts';
 import { FAILURES } from '../domain/failures.ts';
-import { isOnlyHeld, sagaMoneyStatement } from '../domain/money-statement.ts';
 import { formatMoney } from '../domain/money.ts';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.ts';
 import type { Order } from '../domain/order.ts';
@@ -17,7 +17,7 @@ const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amoun
 
 const labelsOfHold = (steps: readonly StepRecord[]): StepLabels => ({
   run: 'Authorize',
-  compensate: isOnlyHeld(steps) ? 'Release hold' : 'Release hold or refund',
+  compensate: isOnlyAuthorized(steps) ? 'Release hold' : 'Release hold or refund',
 });
 
 /** The steps of an order, each with its compensation. `placeOrder` runs them in this order. */

@@ -1,12 +1,12 @@
 /** One order's money without a database. Each event changes the stored facts as the product's own writes would. */
-import { duesOfRefunds } from '../../src/domain/held-resolves.ts';
-import type { Due } from '../../src/domain/held-resolves.ts';
-import { hasCompensationEnded, withView } from '../../src/domain/money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../../src/domain/money-facts.ts';
-import { moneyOf } from '../../src/domain/order-money.ts';
-import type { Money } from '../../src/domain/order-money.ts';
+import { duesOfRefunds } from '../../src/domain/account/held-resolves.ts';
+import type { Due } from '../../src/domain/account/held-resolves.ts';
+import { hasCompensationEnded, withView } from '../../src/domain/account/money-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../../src/domain/account/money-facts.ts';
+import { moneyOf } from '../../src/domain/account/order-money.ts';
+import type { Money } from '../../src/domain/account/order-money.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
-import { whyOwedAgain } from '../../src/domain/resolve-covers.ts';
+import { whyOwedAgain } from '../../src/domain/account/resolve-covers.ts';
 import type { Intervention, StepRecord } from '../../src/saga/model/index.ts';
 
 export const CHARGE = 3_000;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { amountDisputed } from '../../src/domain/dispute.ts';
-import { isLive, totalOf, withView } from '../../src/domain/money-facts.ts';
-import type { OwnRefund, PaymentRecord } from '../../src/domain/money-facts.ts';
-import { moneyOf } from '../../src/domain/order-money.ts';
-import type { Money } from '../../src/domain/order-money.ts';
-import { termsOf } from '../../src/domain/resolve-terms.ts';
+import { isLive, totalOf, withView } from '../../src/domain/account/money-facts.ts';
+import type { OwnRefund, PaymentRecord } from '../../src/domain/account/money-facts.ts';
+import { moneyOf } from '../../src/domain/account/order-money.ts';
+import type { Money } from '../../src/domain/account/order-money.ts';
+import { termsOf } from '../../src/domain/account/resolve-terms.ts';
 import { CHARGE, Story } from './money-story.ts';
 
 /** Few amounts, so that refunds often look alike. */

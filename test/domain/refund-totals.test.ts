@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { refundTotals } from '../../src/domain/refund-totals.ts';
+import { refundTotals } from '../../src/domain/account/refund-totals.ts';
 import { Story } from './money-story.ts';
 
 describe('refundTotals', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { unpaidResolveCheck } from '../../src/cli/doctor/unpaid-resolves.ts';
-import { moneyStatement } from '../../src/domain/money-statement.ts';
+import { moneyStatement } from '../../src/domain/account/money-statement.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
 import { documentOfRow } from '../../src/orders/documents.ts';
 import { readChangesOnce } from '../../src/orders/mirror/change-feed.ts';

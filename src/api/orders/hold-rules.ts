@@ -1,5 +1,5 @@
 /** How retries and resolves treat a hold. The routes of orders and of refunds share this. */
-import type { Hold } from '../../domain/money-facts.ts';
+import type { Hold } from '../../domain/account/index.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
 import type { HeldResolves, Resolver } from '../../orders/mirror/held-resolves.ts';

@@ -1,7 +1,6 @@
 /** What a resolve of an order's payment does. */
 import type { Static } from 'typebox';
-import { paymentStepOf, resolveOf } from '../../domain/money-facts.ts';
-import { termsFor } from '../../domain/resolve-terms.ts';
+import { paymentStepOf, resolveOf, termsFor } from '../../domain/account/index.ts';
 import type { Resolver } from '../../orders/mirror/held-resolves.ts';
 import type { MoneyCall } from '../../orders/store/held-calls.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';

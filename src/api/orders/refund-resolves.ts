@@ -1,6 +1,5 @@
 /** What a resolve of a refund does. */
-import { resolveOf } from '../../domain/money-facts.ts';
-import { termsFor } from '../../domain/resolve-terms.ts';
+import { resolveOf, termsFor } from '../../domain/account/index.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { Resolver } from '../../orders/mirror/held-resolves.ts';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';

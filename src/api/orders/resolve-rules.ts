@@ -1,11 +1,15 @@
 /** When a resolve of money may have `paidOutside`. */
+import {
+  balanceAt,
+  dashboardRefundsLike,
+  isOnlyAuthorized,
+  isPaidOutside,
+  paymentWarning,
+  refundUnder,
+} from '../../domain/account/index.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
-import { dashboardRefundsLike, refundUnder } from '../../domain/money-facts.ts';
-import { isOnlyHeld, paymentWarning } from '../../domain/money-statement.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { partialCaptureAdvice } from '../../domain/partial-capture.ts';
-import { heldAt } from '../../domain/resolve-covers.ts';
-import { isPaidOutside } from '../../domain/resolve-terms.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';
 import { partlyPaidWarning } from '../../orders/refund-documents.ts';
@@ -38,8 +42,8 @@ export function whyNotCompensation({ order, isStale }: PaymentRead): string | un
   if (order.partialCapture) return partialCaptureAdvice(order.partialCapture, false);
   const view = order.payment?.view ?? null;
   const isHeld =
-    heldAt(order, { view, paidOutside: true }) > 0 &&
-    (view !== null || !isOnlyHeld(order.steps ?? []));
+    balanceAt(order, { view, paidOutside: true }) > 0 &&
+    (view !== null || !isOnlyAuthorized(order.steps ?? []));
   // What a dispute has left is owed, however the dispute ends.
   const dispute = isHeld ? null : view?.dispute;
   const nothingHeld = isStale ? HOLDINGS_UNKNOWN : 'The provider holds no money of this order.';

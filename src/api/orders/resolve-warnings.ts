@@ -1,16 +1,18 @@
 /** What the operator of a resolve must know before they pay. */
 import {
-  isLive,
+  balanceAt,
+  coversOf,
   dashboardRefundsLike,
+  isKnownCharged,
+  isLive,
+  paymentWarning,
   providerRefundsOf,
   refundUnder,
-} from '../../domain/money-facts.ts';
-import type { OwnRefund } from '../../domain/money-facts.ts';
-import { isKnownCharged, paymentWarning } from '../../domain/money-statement.ts';
+  restOf,
+} from '../../domain/account/index.ts';
+import type { Covers, OwnRefund } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { partialCaptureAdvice } from '../../domain/partial-capture.ts';
-import { coversOf, heldAt, restOf } from '../../domain/resolve-covers.ts';
-import type { Covers } from '../../domain/resolve-covers.ts';
 import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';
 import { withoutRefund } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
@@ -57,7 +59,7 @@ export function compensationWarning(order: OrderRow): string | undefined {
   if (order.partialCapture) return partialCaptureAdvice(order.partialCapture, true);
   if (payment === null) return undefined;
   const { view } = payment;
-  const held = status === 'cancelled' ? money.amountKept : heldAt(order, { view });
+  const held = status === 'cancelled' ? money.amountKept : balanceAt(order, { view });
   const amount = formatMoney(held, input.currency);
   const rest = `The provider still holds ${amount}. ${status === 'cancelled' ? 'Return that money by other means, unless someone already has.' : PAY_IF_RESOLVED}`;
   const warning = paymentWarning(view.providerRefunds, view.dispute, input.currency);

@@ -1,5 +1,5 @@
 import { Type } from 'typebox';
-import { isDashboardRefund, providerRefundsOf } from '../../domain/money-facts.ts';
+import { isDashboardRefund, providerRefundsOf } from '../../domain/account/index.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { retryTerms } from '../../orders/store/refund-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';

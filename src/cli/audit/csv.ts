@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { stringify } from 'csv-stringify/sync';
-import { netOf } from '../../domain/provider-amounts.ts';
+import { netOf } from '../../domain/account/index.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { usageError } from '../exit-codes.ts';
 import { escapeFormulas } from '../formulas.ts';

@@ -1,4 +1,4 @@
-import type { Amounts } from '../../domain/provider-amounts.ts';
+import type { Amounts } from '../../domain/account/index.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 
 /** The audit's result for one order, or for a payment that belongs to none. */

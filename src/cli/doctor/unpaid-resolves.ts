@@ -1,7 +1,7 @@
 /** Finds the refunds that an operator still owes, by the rule of `audit`. */
 import type pg from 'pg';
-import type { Resolved } from '../../domain/resolved.ts';
-import { unpaidResolvesOf } from '../../domain/unpaid-resolves.ts';
+import { unpaidResolvesOf } from '../../domain/account/index.ts';
+import type { Resolved } from '../../domain/account/index.ts';
 import { createOrderPeriods } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';

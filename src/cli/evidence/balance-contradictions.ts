@@ -1,4 +1,4 @@
-import { amountCapturedOf } from '../../domain/money-facts.ts';
+import { amountCapturedOf } from '../../domain/account/index.ts';
 import { stepKeys } from '../../saga/model/index.ts';
 import type { StepRecord } from '../../saga/model/index.ts';
 import { orderSaga } from '../../workflows/order-saga.ts';

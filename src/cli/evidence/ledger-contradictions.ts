@@ -1,5 +1,5 @@
+import { amountCapturedOf } from '../../domain/account/index.ts';
 import { areSameUnits } from '../../domain/items.ts';
-import { amountCapturedOf } from '../../domain/money-facts.ts';
 import { stepKeys } from '../../saga/model/index.ts';
 import { keyOf, orderSaga } from '../../workflows/order-saga.ts';
 import { isResolved } from './balance-contradictions.ts';

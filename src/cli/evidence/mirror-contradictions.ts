@@ -1,6 +1,4 @@
-import { withView } from '../../domain/money-facts.ts';
-import { readOf } from '../../domain/outdated-view.ts';
-import { returnedRefundsIn } from '../../domain/returned-refunds.ts';
+import { readOf, returnedRefundsIn, withView } from '../../domain/account/index.ts';
 import { withPayment } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';

@@ -1,19 +1,22 @@
 /** What the customer has got back. The sums come from the provider's records and the resolves, and not from the order's amounts. */
-import { amountDisputed } from '../../domain/dispute.ts';
 import {
-  isLive,
-  isDashboardRefund,
+  coversOf,
   dashboardRefundsSince,
+  isDashboardRefund,
+  isLive,
+  isPaidOutside,
+  resolvedOf,
+  restOf,
+  sameIn,
+  termsOf,
+  totalByOperator,
   totalOf,
+  viewAt,
   withView,
-} from '../../domain/money-facts.ts';
-import type { PaymentRecord } from '../../domain/money-facts.ts';
+} from '../../domain/account/index.ts';
+import type { Cover, PaymentRecord, Resolved } from '../../domain/account/index.ts';
+import { amountDisputed } from '../../domain/dispute.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
-import { coversOf, restOf, sameIn, totalByOperator, viewAt } from '../../domain/resolve-covers.ts';
-import type { Cover } from '../../domain/resolve-covers.ts';
-import { isPaidOutside, termsOf } from '../../domain/resolve-terms.ts';
-import { resolvedOf } from '../../domain/resolved.ts';
-import type { Resolved } from '../../domain/resolved.ts';
 import { documentOfReported } from '../../orders/refund-documents.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import { entriesOf, totalOf as totalInLedger } from './evidence.ts';

@@ -1,8 +1,8 @@
 /** The commands that `status` suggests for an order. test/e2e/interrupted/followed-advice.test.ts runs them. */
 import { hasResolve } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
+import { isKnownCharged } from '../../domain/account/index.ts';
 import { amountDisputed } from '../../domain/dispute.ts';
-import { isKnownCharged } from '../../domain/money-statement.ts';
 
 const payOutside = (orderId: string): string =>
   `npx order-saga ops resolve ${orderId} payment --paid-outside --why "…"`;

@@ -17,9 +17,8 @@ import {
   stateOf,
   STATUS_WORDS,
 } from '../../client/order.ts';
-import { moneyStatement } from '../../domain/money-statement.ts';
+import { knownRefunded, moneyStatement } from '../../domain/account/index.ts';
 import type { NextAction } from '../../domain/payment.ts';
-import { knownRefunded } from '../../domain/refund-totals.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
 import { waitingStepOf } from '../../orders/steps.ts';
 import { isFinal } from '../../saga/model/index.ts';

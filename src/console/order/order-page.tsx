@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { isOverdue } from '../../client/order.ts';
-import { moneyStatement } from '../../domain/money-statement.ts';
+import { moneyStatement } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { Failure, Status } from '../labels.tsx';
 import { canOperate, tokenOf } from '../tokens.tsx';

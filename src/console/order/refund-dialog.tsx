@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
+import { moneyStatement } from '../../domain/account/index.ts';
 import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
-import { moneyStatement } from '../../domain/money-statement.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { toMajorUnits, toMinorUnits } from '../amount.ts';
 import { newKey, shopOf } from '../shop.ts';

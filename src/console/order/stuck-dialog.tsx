@@ -3,8 +3,8 @@ import { BEFORE_LIFT, BEFORE_RESOLVE, RETRY_PAYS_BOTH, stillStopped } from '../.
 import { resolvesOf } from '../../client/instructions.ts';
 import { actorOf } from '../../client/order.ts';
 import { refundPath } from '../../client/paths.ts';
+import { isAuthorization, moneyStatement } from '../../domain/account/index.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
-import { isHold, moneyStatement } from '../../domain/money-statement.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { Intervention } from '../../saga/model/index.ts';
 import { shopOf } from '../shop.ts';
@@ -29,7 +29,9 @@ export function StuckDialog({ opened, action, ...props }: StuckDialogProps) {
   const { isHeld, hasFailed, stoppedBy } = stuck;
   const isRetry = action === 'retry';
   const tookNoMoney =
-    !stuck.isKept && isHold(details.order.steps) && details.order.amountCaptured === undefined;
+    !stuck.isKept &&
+    isAuthorization(details.order.steps) &&
+    details.order.amountCaptured === undefined;
 
   function factsOf(now: OrderDetails): unknown {
     const { name, warning, stoppedBy, isHeld } = currentOf(opened, now) ?? opened;

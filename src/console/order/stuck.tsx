@@ -7,7 +7,7 @@ import {
 } from '../../client/advice.ts';
 import { compensationDue, hasResolve } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
-import { paymentWarning } from '../../domain/money-statement.ts';
+import { paymentWarning } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { isFinal } from '../../saga/model/index.ts';
 import type { Intervention } from '../../saga/model/index.ts';

@@ -3,10 +3,13 @@
  *
  * The guard runs in the worker, because the payment service knows nothing of what operators have decided.
  */
+import {
+  balanceAt,
+  isOnlyAuthorized,
+  refundsThatStop,
+  refundUnder,
+} from '../../domain/account/index.ts';
 import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
-import { refundsThatStop, refundUnder } from '../../domain/money-facts.ts';
-import { isOnlyHeld } from '../../domain/money-statement.ts';
-import { heldAt } from '../../domain/resolve-covers.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { whyNotSent } from '../refund-documents.ts';
 import type { HeldCallStore, MoneyCall } from '../store/held-calls.ts';
@@ -96,9 +99,9 @@ export function createCallGuard(
   }
 
   async function mayMoveMoney(stored: OrderRow): Promise<boolean> {
-    if (updates === undefined) return !isOnlyHeld(stored.steps ?? []);
+    if (updates === undefined) return !isOnlyAuthorized(stored.steps ?? []);
     const order = await updates.fresh(stored);
     const view = order.payment && { ...order.payment.view, dispute: null };
-    return heldAt(order, { view }) > 0;
+    return balanceAt(order, { view }) > 0;
   }
 }

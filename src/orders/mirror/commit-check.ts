@@ -1,8 +1,12 @@
 /** Reads a slow order's payment before its commit, because the notification of a refund or a dispute can be lost. */
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf, withView } from '../../domain/money-facts.ts';
-import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.ts';
-import { readOf } from '../../domain/outdated-view.ts';
+import {
+  isUntouched,
+  paymentStepOf,
+  readOf,
+  whyMoneyIsGone,
+  withView,
+} from '../../domain/account/index.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
 import type { Service } from '../../platform/config.ts';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';

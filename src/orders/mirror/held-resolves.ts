@@ -6,12 +6,14 @@
  */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { dueOfCompensation, duesOfRefunds } from '../../domain/held-resolves.ts';
-import type { Due } from '../../domain/held-resolves.ts';
-import { paymentStepOf, resolveOf } from '../../domain/money-facts.ts';
-import type { Hold } from '../../domain/money-facts.ts';
-import { termsFor } from '../../domain/resolve-terms.ts';
-import type { ResolveTerms } from '../../domain/resolve-terms.ts';
+import {
+  dueOfCompensation,
+  duesOfRefunds,
+  paymentStepOf,
+  resolveOf,
+  termsFor,
+} from '../../domain/account/index.ts';
+import type { Due, Hold, ResolveTerms } from '../../domain/account/index.ts';
 import { inTransaction } from '../../saga/postgres/index.ts';
 import type { Orders } from '../bind-orders.ts';
 import type { Refunds } from '../bind-refunds.ts';

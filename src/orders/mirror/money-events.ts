@@ -1,6 +1,6 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { isLive, refundsToJoin } from '../../domain/money-facts.ts';
-import type { OtherRefund } from '../../domain/order-money.ts';
+import { isLive, refundsToJoin } from '../../domain/account/index.ts';
+import type { OtherRefund } from '../../domain/account/index.ts';
 import { documentOfRow } from '../documents.ts';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.ts';
 import { documentOfReported, refundDocuments } from '../refund-documents.ts';

@@ -1,13 +1,15 @@
 /** Stores the payment service's view with an order, together with everything that follows from it. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { withView } from '../../domain/money-facts.ts';
-import type { PaymentRecord, Settlement } from '../../domain/money-facts.ts';
-import { isUntouched, whyMoneyIsGone } from '../../domain/money-gone.ts';
-import type { CancelCause } from '../../domain/money-gone.ts';
-import { readOf } from '../../domain/outdated-view.ts';
+import {
+  isUntouched,
+  readOf,
+  whyMoneyIsGone,
+  whyOwedAgain,
+  withView,
+} from '../../domain/account/index.ts';
+import type { CancelCause, PaymentRecord, Settlement } from '../../domain/account/index.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
-import { whyOwedAgain } from '../../domain/resolve-covers.ts';
 import type { Intervention, Limits } from '../../saga/model/index.ts';
 import { inTransaction } from '../../saga/postgres/index.ts';
 import type { RefundDocument, TemporalUi } from '../documents.ts';

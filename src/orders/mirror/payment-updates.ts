@@ -1,8 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { paymentStepOf } from '../../domain/money-facts.ts';
+import { followsOwnCall, paymentStepOf, termsOf } from '../../domain/account/index.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
 import type { NextAction } from '../../domain/payment.ts';
-import { followsOwnCall, termsOf } from '../../domain/resolve-terms.ts';
 import type { Service } from '../../platform/config.ts';
 import {
   isLastingFailure,

@@ -1,6 +1,6 @@
 /** The SQL of what keeps a call that returns money from being sent: a held resolve, or an old last attempt. */
 import type pg from 'pg';
-import type { Hold } from '../../domain/money-facts.ts';
+import type { Hold } from '../../domain/account/index.ts';
 import { IS_LIVE, prepared } from '../../saga/internal/index.ts';
 import type { Queryable } from '../../util/queryable.ts';
 

@@ -1,18 +1,24 @@
+import {
+  failedRefundsOf,
+  moneyOf,
+  returnedRefundsIn,
+  unpaidResolvesOf,
+} from '../../domain/account/index.ts';
+import type {
+  CancelCause,
+  FailedRefund,
+  Hold,
+  Money,
+  PaymentRecord,
+  Resolved,
+  SettledRefund,
+} from '../../domain/account/index.ts';
 import { entriesIn } from '../../domain/added-steps.ts';
 import type { ShopStepKind } from '../../domain/added-steps.ts';
 import type { Attention } from '../../domain/attention.ts';
-import { failedRefundsOf } from '../../domain/failed-refunds.ts';
-import type { FailedRefund } from '../../domain/failed-refunds.ts';
 import { withoutUnits } from '../../domain/items.ts';
-import type { Hold, PaymentRecord, SettledRefund } from '../../domain/money-facts.ts';
-import type { CancelCause } from '../../domain/money-gone.ts';
-import { moneyOf } from '../../domain/order-money.ts';
-import type { Money } from '../../domain/order-money.ts';
 import type { Order, OrderItem } from '../../domain/order.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
-import type { Resolved } from '../../domain/resolved.ts';
-import { returnedRefundsIn } from '../../domain/returned-refunds.ts';
-import { unpaidResolvesOf } from '../../domain/unpaid-resolves.ts';
 import { amountColumns, amountOf } from '../../platform/amount-columns.ts';
 import type { Limits } from '../../saga/model/index.ts';
 import { columnsOf, toSagaRow } from '../../saga/internal/index.ts';

@@ -1,7 +1,6 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
-import type { PaymentRecord } from '../../domain/money-facts.ts';
-import type { CancelCause } from '../../domain/money-gone.ts';
+import type { CancelCause, PaymentRecord } from '../../domain/account/index.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
 import type { Limits } from '../../saga/model/index.ts';
 import { prepared } from '../../saga/internal/index.ts';

@@ -1,6 +1,10 @@
-import type { AnyRefund } from '../../domain/failed-refunds.ts';
-import type { Hold, OwnRefund, PaymentRecord } from '../../domain/money-facts.ts';
-import { factOfStatus, refundsThatStop, refundUnder, resolveOf } from '../../domain/money-facts.ts';
+import {
+  factOfStatus,
+  refundsThatStop,
+  refundUnder,
+  resolveOf,
+} from '../../domain/account/index.ts';
+import type { AnyRefund, Hold, OwnRefund, PaymentRecord } from '../../domain/account/index.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
 import type { Refund, RefundStatus } from '../../domain/refund.ts';

@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import type { SettledRefund } from '../../domain/money-facts.ts';
+import type { SettledRefund } from '../../domain/account/index.ts';
 import { prepared } from '../../saga/internal/index.ts';
 import type { Columns } from '../../saga/postgres/index.ts';
 import type { Queryable } from '../../util/queryable.ts';

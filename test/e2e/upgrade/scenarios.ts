@@ -9,7 +9,7 @@ export interface Scenario {
   readonly format?: number;
   readonly body: object;
   /** Whether it is placed with PAYMENT_CAPTURE=manual. */
-  readonly isHold?: true;
+  readonly isAuthorization?: true;
   /** Set if its payment is pending: what the customer does after the upgrade. */
   readonly customerAction?: 'approve' | 'decline' | 'cancel';
   /**
@@ -210,5 +210,5 @@ const SCENARIOS: readonly Scenario[] = [
         end: VOIDED,
       },
     ] as const
-  ).map((scenario) => ({ ...scenario, format: 2, isHold: true as const })),
+  ).map((scenario) => ({ ...scenario, format: 2, isAuthorization: true as const })),
 ];

@@ -53,7 +53,7 @@ export async function stageOrders(
     const { body, faults = [], interruption, status, earlierRetries, customerAction } = scenario;
     // The id is not known yet, so the faults apply to any order at first.
     await setFaults(system, [...pinned, ...faults]);
-    const order = await place(scenario.isHold ? holds : system, body);
+    const order = await place(scenario.isAuthorization ? holds : system, body);
     const { orderId, sagaId } = order;
     pinned.push(...faults.map((fault) => ({ ...fault, orderId })));
     await setFaults(system, pinned);
@@ -102,7 +102,7 @@ export async function actAsCustomer(
 /** Checks the outcome, the ledgers, the workflow and the replay of a staged order. */
 export async function assertEndsCorrectly(
   system: System,
-  { body, status, operatorAction, customerAction, interruption, isHold, end }: Scenario,
+  { body, status, operatorAction, customerAction, interruption, isAuthorization, end }: Scenario,
   order: StagedOrder,
 ): Promise<void> {
   const { orderId, sagaId, key } = order;
@@ -136,7 +136,7 @@ export async function assertEndsCorrectly(
   // An order keeps the texts of the format that it began in, also with a hold.
   if (reason === 'out-of-stock') {
     const saysRefunded = String(replay.json['detail']).includes('was refunded');
-    assert.equal(saysRefunded, !isHold || order.format < 3, replay.text);
+    assert.equal(saysRefunded, !isAuthorization || order.format < 3, replay.text);
   }
 }
 

@@ -19,9 +19,9 @@ export function createDemoLedger(pool: pg.Pool): Payments {
   return {
     charge(key, request, capture) {
       const method = request.paymentMethod;
-      const isHold = paysAtOnce(method) && capture === 'manual';
+      const isAuthorization = paysAtOnce(method) && capture === 'manual';
       const waits = method === METHODS.approval || method === METHODS.bankDebit;
-      const charge = isHold || waits ? chargeLater : chargeNow;
+      const charge = isAuthorization || waits ? chargeLater : chargeNow;
       return charge(pool, key, request, capture);
     },
 
@@ -88,14 +88,14 @@ async function chargeLater(
   capture: Capture,
 ): ReturnType<Payments['charge']> {
   const needsApproval = request.paymentMethod === METHODS.approval;
-  const isHold = paysAtOnce(request.paymentMethod);
+  const isAuthorization = paysAtOnce(request.paymentMethod);
   const call = chargeCall(key, request, capture);
   const { stored, isFirst } = await withCharge(pool, key, call, async (tx, earlier) => {
     if (earlier !== undefined) return { stored: earlier, isFirst: false };
     const token = needsApproval ? randomBytes(24).toString('base64url') : undefined;
     await insertDeferred(tx, key, request, capture, token);
-    if (isHold) await placeHold(tx, key);
-    return { stored: await readCharge(tx, key), isFirst: isHold };
+    if (isAuthorization) await placeHold(tx, key);
+    return { stored: await readCharge(tx, key), isFirst: isAuthorization };
   });
   if (stored === undefined) throw new Error(`The charge ${key} was not stored.`);
   return { charge: liveCharge(stored), isPending: stored.state === 'pending', isFirst };

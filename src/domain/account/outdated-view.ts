@@ -5,7 +5,7 @@
  */
 import { hasCompensationEnded, isEnded, isLive, paymentStepOf, totalOf } from './money-facts.ts';
 import type { OrderFacts, OwnRefund, ViewRead, PaymentRecord } from './money-facts.ts';
-import type { PaymentView, ReportedRefund } from './payment-contract.ts';
+import type { PaymentView, ReportedRefund } from '../payment-contract.ts';
 
 type Seen = PaymentRecord['seenAt'];
 

@@ -1,10 +1,10 @@
-import type { StepRecord } from '../saga/model/index.ts';
-import { isAddedStep } from './added-steps.ts';
-import { rulesOutRefunds } from './dispute.ts';
+import type { StepRecord } from '../../saga/model/index.ts';
+import { isAddedStep } from '../added-steps.ts';
+import { rulesOutRefunds } from '../dispute.ts';
 import { totalOf } from './money-facts.ts';
-import { formatMoney } from './money.ts';
-import type { Order } from './order.ts';
-import type { OrderDispute } from './payment-contract.ts';
+import { formatMoney } from '../money.ts';
+import type { Order } from '../order.ts';
+import type { OrderDispute } from '../payment-contract.ts';
 import { isStuck, refundTotals } from './refund-totals.ts';
 import type { Call, RefundedOrder, RefundMoney } from './refund-totals.ts';
 import type { ReturnedRefund } from './returned-refunds.ts';
@@ -142,7 +142,7 @@ function stepStatement(order: OrderMoney): string {
       return payment === 'authorized' ? 'Never charged' : 'No charge remains';
     case 'resolved':
       if (payment !== 'charged') {
-        const caveat = step.outcomeUnknown && isHold(order.steps) ? `, ${UNKNOWN}` : '';
+        const caveat = step.outcomeUnknown && isAuthorization(order.steps) ? `, ${UNKNOWN}` : '';
         return `${compensationText(order.steps, amount)} resolved by an operator${caveat}`;
       }
       return step.outcomeUnknown
@@ -200,17 +200,17 @@ export function compensationOutcomeOf({ details }: StepRecord): string | undefin
 }
 
 /** Whether the payment is a hold that no capture can have turned into a charge. */
-export const isOnlyHeld = (steps: readonly Call[]): boolean =>
+export const isOnlyAuthorized = (steps: readonly Call[]): boolean =>
   steps.some(
     ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
   );
 
 /** Whether the payment is only a hold, so that its compensation releases it and refunds nothing. */
-export function isHold(steps: readonly Step[]): boolean {
+export function isAuthorization(steps: readonly Step[]): boolean {
   const capture = steps.find(({ name }) => name === 'capture');
   const outcome = steps.find(({ name }) => name === 'payment')?.compensationOutcome;
   if (capture === undefined || outcome === 'refunded') return false;
-  return outcome === 'voided' || isOnlyHeld(steps);
+  return outcome === 'voided' || isOnlyAuthorized(steps);
 }
 
 export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(steps) === 'charged';
@@ -241,7 +241,7 @@ function paymentOf(steps: readonly Step[]): Payment {
 
 function compensationText(steps: readonly Step[], amount: string): string {
   const payment = paymentOf(steps);
-  if (isHold(steps)) {
+  if (isAuthorization(steps)) {
     return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the hold`;
   }
   return `${payment === 'charged' ? 'Charged' : 'May have been charged'} ${amount}, refund`;

@@ -12,8 +12,8 @@
  * - A linked refund is the provider's refund that is the same money as a resolve.
  * - A held resolve waits for the provider to show its money. Its terms then say which parts of that money are its own.
  */
-import type { Intervention } from '../saga/model/index.ts';
-import { amountDisputed, rulesOutRefunds } from './dispute.ts';
+import type { Intervention } from '../../saga/model/index.ts';
+import { amountDisputed, rulesOutRefunds } from '../dispute.ts';
 import {
   failureCodeOf,
   isEnded,
@@ -27,7 +27,7 @@ import {
 } from './money-facts.ts';
 import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from './money-facts.ts';
 import { isKnownCharged } from './money-statement.ts';
-import type { PaymentView, ReportedRefund } from './payment-contract.ts';
+import type { PaymentView, ReportedRefund } from '../payment-contract.ts';
 import { followsOwnCall, termsOf } from './resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from './resolve-terms.ts';
 
@@ -153,7 +153,7 @@ export function coversOf(
     const terms = termsOf(resolve) ?? { view: record && viewAt(record, resolve?.at ?? '') };
     // Our own refund counts as pending at the resolve, even if it came to light later.
     const late = reported.filter((one) => one.isCompensation && !sameIn(terms.view, one));
-    const amount = heldAt(order, terms) - (followsOwnCall(terms) ? totalOf(late) : 0);
+    const amount = balanceAt(order, terms) - (followsOwnCall(terms) ? totalOf(late) : 0);
     return withLaterRefund({ resolve, byOperator: Math.max(0, amount) }, terms);
   }
 
@@ -175,7 +175,7 @@ export function coversOf(
 }
 
 /** What the provider held of a compensated payment at a resolve, without the money that was pending or disputed. */
-export function heldAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): number {
+export function balanceAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): number {
   const isCharged = isKnownCharged(order.steps ?? []) || (view === null && paidOutside);
   const charged = view?.amountCharged || (isCharged ? order.input.amountMinor : 0);
   return Math.max(

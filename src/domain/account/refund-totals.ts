@@ -1,9 +1,9 @@
 /** Sorts the refunds in an order's documents by whether their money has reached the customer. */
-import type { SagaStatus, StepRecord } from '../saga/model/index.ts';
-import { amountDisputed } from './dispute.ts';
+import type { SagaStatus, StepRecord } from '../../saga/model/index.ts';
+import { amountDisputed } from '../dispute.ts';
 import { isLive, totalOf } from './money-facts.ts';
-import type { OrderDispute } from './payment-contract.ts';
-import type { RefundStatus } from './refund.ts';
+import type { OrderDispute } from '../payment-contract.ts';
+import type { RefundStatus } from '../refund.ts';
 
 export type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
 

@@ -1,4 +1,4 @@
-import type { PaymentView } from './payment-contract.ts';
+import type { PaymentView } from '../payment-contract.ts';
 
 /** A refund that had succeeded and is open again at the provider, as after the customer's bank has returned it. */
 export interface ReturnedRefund {

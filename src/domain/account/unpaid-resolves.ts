@@ -1,8 +1,8 @@
 /** Finds the resolves through the provider that nobody has paid there. The order counts their money as returned. */
-import { rulesOutRefunds } from './dispute.ts';
+import { rulesOutRefunds } from '../dispute.ts';
 import { dashboardRefundsSince, isLive, totalOf } from './money-facts.ts';
 import type { OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { PaymentView } from './payment-contract.ts';
+import type { PaymentView } from '../payment-contract.ts';
 import { amountsOfView, netOf } from './provider-amounts.ts';
 import type { Amounts } from './provider-amounts.ts';
 import { restOf, sameIn, totalByOperator } from './resolve-covers.ts';

@@ -1,5 +1,5 @@
 /** Works out how much of each held resolve the provider shows. resolve-covers.ts defines the terms. */
-import { amountDisputed } from './dispute.ts';
+import { amountDisputed } from '../dispute.ts';
 import {
   dashboardRefundsFor,
   isDashboardRefund,
@@ -9,8 +9,8 @@ import {
   totalOf,
 } from './money-facts.ts';
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { ReportedRefund } from './payment-contract.ts';
-import { coversOf, heldAt, restOf } from './resolve-covers.ts';
+import type { ReportedRefund } from '../payment-contract.ts';
+import { coversOf, balanceAt, restOf } from './resolve-covers.ts';
 import { isPaidOutside } from './resolve-terms.ts';
 import type { PaidBy } from './resolve-terms.ts';
 
@@ -29,7 +29,7 @@ export function dueOfCompensation(
   record: PaymentRecord | null,
   isStale: boolean,
 ): Due {
-  const amount = heldAt(order, {
+  const amount = balanceAt(order, {
     view: record?.view ?? null,
     ...(isStale && { paidOutside: true }),
   });
@@ -47,7 +47,7 @@ export function duesOfRefunds(
     .filter(({ state, resolve, hold }) => state === 'stuck' && !resolve && hold && !hold.terms)
     .sort((one, other) => heldSince(one).localeCompare(heldSince(other)));
   const free = freeMoneyOf(order, refunds, record, held[0]?.hold?.at ?? '');
-  const atProvider = record ? heldAt(order, { view: record.view }) : Infinity;
+  const atProvider = record ? balanceAt(order, { view: record.view }) : Infinity;
   let unpromised = atProvider;
   for (const { own, amount } of free.promised)
     take(dashboardRefundsFor(own, record).filter(free.precedesHolds), amount);

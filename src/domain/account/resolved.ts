@@ -1,7 +1,7 @@
 /** Lists an order's resolves of money in one form, whatever each has resolved. */
 import { dashboardRefundsLike, isLive, refundUnder } from './money-facts.ts';
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { ReportedRefund } from './payment-contract.ts';
+import type { ReportedRefund } from '../payment-contract.ts';
 import { coversOf } from './resolve-covers.ts';
 import type { Cover } from './resolve-covers.ts';
 

@@ -1,5 +1,5 @@
 /** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
-import { rulesOutRefunds } from './dispute.ts';
+import { rulesOutRefunds } from '../dispute.ts';
 import { dashboardRefundsFor, isLive, refundUnder, totalOf } from './money-facts.ts';
 import type { OrderFacts, OwnRefund, PaymentRecord, SettledRefund } from './money-facts.ts';
 import type { Money, OtherRefund } from './order-money.ts';

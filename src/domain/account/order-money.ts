@@ -2,7 +2,7 @@
  * Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`.
  * resolve-covers.ts defines the terms.
  */
-import { amountDisputed } from './dispute.ts';
+import { amountDisputed } from '../dispute.ts';
 import {
   amountCapturedOf,
   isEnded,
@@ -15,7 +15,7 @@ import {
 import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
 import { compensationOutcomeOf, isKnownCharged } from './money-statement.ts';
 import { isCompensationRejected, withRejection } from './outdated-view.ts';
-import type { OrderDispute, ReportedRefund } from './payment-contract.ts';
+import type { OrderDispute, ReportedRefund } from '../payment-contract.ts';
 import { coversOf, restOf, totalByOperator } from './resolve-covers.ts';
 import type { Cover, Covers } from './resolve-covers.ts';
 import { termsOf } from './resolve-terms.ts';

@@ -1,0 +1,60 @@
+/** The rules of an order's money. Other folders import only this file. */
+export { failedRefundsOf } from './failed-refunds.ts';
+export type { AnyRefund, FailedRefund } from './failed-refunds.ts';
+export { dueOfCompensation, duesOfRefunds } from './held-resolves.ts';
+export type { Due } from './held-resolves.ts';
+export {
+  amountCapturedOf,
+  dashboardRefundsLike,
+  dashboardRefundsSince,
+  disputeHistoryOf,
+  factOfStatus,
+  failureCodeOf,
+  isDashboardRefund,
+  isLive,
+  paymentStepOf,
+  providerRefundsOf,
+  refundsThatStop,
+  refundsToJoin,
+  refundUnder,
+  resolveOf,
+  totalOf,
+  withView,
+} from './money-facts.ts';
+export type { Hold, OwnRefund, PaymentRecord, SettledRefund, Settlement } from './money-facts.ts';
+export { CANCEL_CAUSES, isUntouched, whyMoneyIsGone } from './money-gone.ts';
+export type { CancelCause } from './money-gone.ts';
+export {
+  compensationOutcomeOf,
+  isAuthorization,
+  isKnownCharged,
+  isOnlyAuthorized,
+  moneyStatement,
+  paymentWarning,
+  sagaMoneyStatement,
+} from './money-statement.ts';
+export type { OrderMoney } from './money-statement.ts';
+export { moneyOf } from './order-money.ts';
+export type { Money, OtherRefund } from './order-money.ts';
+export { readOf } from './outdated-view.ts';
+export { amountsOfView, netOf } from './provider-amounts.ts';
+export type { Amounts } from './provider-amounts.ts';
+export { amountLeftOf, isLeftToOperator, knownRefunded } from './refund-totals.ts';
+export type { RefundState } from './refund-totals.ts';
+export {
+  balanceAt,
+  coversOf,
+  restOf,
+  sameIn,
+  totalByOperator,
+  viewAt,
+  whyOwedAgain,
+} from './resolve-covers.ts';
+export type { Cover, Covers } from './resolve-covers.ts';
+export { followsOwnCall, isPaidOutside, termsFor, termsOf } from './resolve-terms.ts';
+export type { ResolveTerms } from './resolve-terms.ts';
+export { resolvedOf } from './resolved.ts';
+export type { Resolved } from './resolved.ts';
+export { returnedRefundsIn } from './returned-refunds.ts';
+export type { ReturnedRefund } from './returned-refunds.ts';
+export { unpaidResolvesOf, wasDisputed } from './unpaid-resolves.ts';
