@@ -17,6 +17,7 @@ import { addConsoleRoutes } from './routes/console.ts';
 import { createRouteContext } from './routes/context.ts';
 import type { ApiDependencies, RouteContext } from './routes/context.ts';
 import { addHealthRoutes } from './routes/health.ts';
+import { addMoneyDecisionRoutes } from './routes/money-decisions.ts';
 import { addOrderActionRoutes } from './routes/order-actions.ts';
 import { addOrderCancelRoute } from './routes/order-cancel.ts';
 import { addOrderEventRoutes } from './routes/order-events.ts';
@@ -46,6 +47,7 @@ const ROUTES: readonly ((app: HttpApp, context: RouteContext) => void)[] = [
   addRefundRoutes,
   addRefundReadRoutes,
   addRefundActionRoutes,
+  addMoneyDecisionRoutes,
   addPaymentNotificationRoutes,
   addWebhookRoutes,
   addWebhookDeliveryRoutes,

@@ -105,6 +105,29 @@ export const API_PROBLEMS = problemTypes({
     detail:
       'Nothing was stored, so do not pay. paidOutside needs money that is owed, and that is neither pending nor disputed.',
   },
+  'retry-refused': {
+    status: 409,
+    title: 'This refund cannot be sent as asked',
+    detail:
+      'Nothing was sent. A retry sends the whole refund, which must fit what remains of the charge. To lift a hold that the provider has paid in part, name those refunds in inAdditionTo.',
+  },
+  'refund-not-owed': {
+    status: 409,
+    title: 'The refund owes no such money',
+    detail:
+      'Nothing was stored. Only a failed refund that still owes money can be replaced or decided, and only such a refund or a stuck one can be withdrawn. Read its debt.',
+  },
+  'order-not-overpaid': {
+    status: 409,
+    title: 'The order has nothing to acknowledge',
+    detail: 'Only an order whose attention has overpaid takes an acknowledgement.',
+  },
+  'upgrade-in-progress': {
+    status: 409,
+    title: 'An older API or worker is still running',
+    detail:
+      'Nothing was stored, because that process would misread it and ask for the money. Try again once the deploy has replaced it.',
+  },
   'signature-invalid': {
     status: 400,
     title: 'The Stripe-Signature header is missing, wrong or too old',

@@ -17,6 +17,7 @@ const ATTENTION_LABELS: Readonly<Record<string, string>> = {
   overdue: 'Overdue',
   'money-kept': 'Money kept',
   'refund-returned': 'Refund returned',
+  overpaid: 'May be paid twice',
 } satisfies Record<Attention, string>;
 
 /** A newer API may send a value that this release does not know. */

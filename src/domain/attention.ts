@@ -5,5 +5,6 @@ export const ATTENTION_VALUES = [
   'overdue',
   'money-kept',
   'refund-returned',
+  'overpaid',
 ] as const;
 export type Attention = (typeof ATTENTION_VALUES)[number];

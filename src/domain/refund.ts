@@ -25,6 +25,9 @@ export const refundInWords = ({ amountMinor, currency, items }: Refund): string 
     ? `refund ${formatMoney(amountMinor, currency)}`
     : `return ${items ? itemsInWords(items) : 'all items'}`;
 
+/** The `failureCode` of a refund whose call an operator has withdrawn. */
+export const WITHDRAWN = 'withdrawn';
+
 export const REFUND_STATUSES = ['pending', 'succeeded', 'failed'] as const;
 export type RefundStatus = (typeof REFUND_STATUSES)[number];
 

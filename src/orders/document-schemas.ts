@@ -16,6 +16,7 @@ import {
   STEP_STATES,
 } from '../saga/model/index.ts';
 import { STEP_NAMES } from '../workflows/order-saga.ts';
+import { DebtSchema, MoneyActionSchema, OverpaymentSchema } from './account-schemas.ts';
 import { OUTCOME_PROBLEMS } from './responses.ts';
 import { oneOf, orderId, orNull, refundId, sagaId, time } from './schema-parts.ts';
 
@@ -45,19 +46,25 @@ const intervention = Type.Object({
       minimum: 0,
       format: 'int64',
       description:
-        'On a refund’s resolve of which the provider has shown money: the rest, which the operator pays outside the provider.',
+        'On a refund’s resolve: what the provider had not paid, which the operator pays outside the provider.',
     }),
   ),
   inAdditionTo: Type.Optional(
     Type.Array(Type.String(), {
-      description: 'On a refund’s retry: the provider’s refunds that the customer is owed as well.',
+      description:
+        'On a refund’s retry or resolve: the provider’s refunds that the customer is owed as well.',
     }),
   ),
 });
 
 const hold = Type.Object(
   {
-    ...Type.Pick(intervention, ['who', 'operator', 'why', 'at']).properties,
+    ...Type.Pick(intervention, ['who', 'operator', 'why', 'at', 'inAdditionTo']).properties,
+    withdraws: Type.Optional(
+      Type.Boolean({
+        description: 'True if the refund is withdrawn once the provider is known not to have it.',
+      }),
+    ),
     amountDue: Type.Optional(
       Type.Integer({
         minimum: 0,
@@ -127,13 +134,13 @@ export const StepSchema = Type.Object({
     Type.Unsafe<true>({
       type: 'boolean',
       description:
-        'True on a resolved call that may have taken effect all the same. Check the provider before you pay by other means.',
+        'True on a resolved or withdrawn call that may have taken effect all the same. Check the provider before you pay by other means.',
     }),
   ),
   compensationOutcome: Type.Optional(
     Type.String({
       description:
-        '`voided` means that the step had not taken effect, or that a hold was released.',
+        '`voided` means that the step had not taken effect, or that an authorization was released.',
       examples: ['refunded', 'released', 'compensated', 'voided'],
     }),
   ),
@@ -198,7 +205,7 @@ export const OrderSchema = Type.Object({
     Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
     {
       description:
-        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, `money-kept` that the provider holds the money of a cancelled order, and `refund-returned` that it has `returnedRefunds`. Later releases may add values.',
+        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, `money-kept` that the provider still has the money of a cancelled order, `refund-returned` that it has `returnedRefunds`, and `overpaid` that the customer may be paid twice. Later releases may add values.',
     },
   ),
   workflowError: Type.Optional(
@@ -232,7 +239,7 @@ export const OrderSchema = Type.Object({
     'What operators have resolved of the money that a cancelled order kept.',
   ),
   amountCaptured: amountIfAny(
-    'What staff have captured at the provider in place of the whole hold.',
+    'What staff have captured at the provider in place of the whole authorization.',
   ),
   returnedRefunds: Type.Optional(
     Type.Array(
@@ -255,9 +262,26 @@ export const OrderSchema = Type.Object({
       }),
       {
         description:
-          'The failed refunds of a confirmed order that still owe money. Refunds that are requested after a failure replace it by their sum. Absent if there is none, and while a dispute rules out refunds.',
+          'The failed refunds of a confirmed order that still owe money. Only a refund with `replaces`, or an operator, lowers that. Absent if there is none, and while a dispute rules out refunds.',
       },
     ),
+  ),
+  debts: Type.Optional(
+    Type.Array(DebtSchema, {
+      description:
+        'The refunds that are open, have failed or have needed an operator. A debt without `refundId` is the payment of an order that is not confirmed. Absent if there is none.',
+    }),
+  ),
+  overpaid: Type.Optional(
+    Type.Array(OverpaymentSchema, {
+      description: 'Why the order has the attention `overpaid`. Absent if it has not.',
+    }),
+  ),
+  moneyActions: Type.Optional(
+    Type.Array(MoneyActionSchema, {
+      description:
+        'What operators have said about its money besides retries and resolves, oldest first. Absent if there is none.',
+    }),
   ),
   hasUnpaidResolve: Type.Optional(
     Type.Boolean({
@@ -365,15 +389,22 @@ export const RefundSchema = Type.Object({
     }),
   ),
   pendingReason: orNull(Type.String({ description: 'The provider’s reason why it is pending.' })),
+  replaces: Type.Optional(refundId),
+  debt: Type.Optional(DebtSchema),
   warning: Type.Optional(Warning),
   stoppedBy: Type.Optional(
     Type.Array(Type.String(), {
       description:
-        'The provider’s ids of the refunds that were made there since this one was requested. They keep it from being sent, unless a retry names them in `inAdditionTo`.',
+        'The provider’s ids of the refunds that were made there since this one was requested. They keep it from being sent, unless a retry names them in `inAdditionTo`, or resolves have used them up.',
     }),
   ),
   needsAttention: Type.Boolean({ description: 'Whether a step is stuck and needs an operator.' }),
-  failureCode: orNull(Type.String({ description: 'The provider’s code for the failure.' })),
+  failureCode: orNull(
+    Type.String({
+      description:
+        'The provider’s code for the failure, or `withdrawn` if an operator has withdrawn it. Do not repeat a withdrawn refund.',
+    }),
+  ),
   reason: orNull(Type.String()),
   restock: Type.Boolean(),
   items: units('The units that it returns to stock, unless the provider rejects it.'),

@@ -8,7 +8,7 @@ import {
   returnedRefundsIn,
   termsOf,
 } from '../domain/account/index.ts';
-import type { Hold, Settlement } from '../domain/account/index.ts';
+import type { Debt, Hold, Settlement } from '../domain/account/index.ts';
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.ts';
 import { isWaiting } from '../saga/model/index.ts';
 import type { Intervention, StepRecord } from '../saga/model/index.ts';
@@ -19,7 +19,7 @@ import { detailsOf, notedStepsOf, shownDetailsOf } from './steps.ts';
 import type { Details } from './steps.ts';
 import { workflowErrorOf } from './store/attention.ts';
 import type { OrderRow } from './store/order-rows.ts';
-import { inAdditionToOf, refundIdOf } from './store/refund-rows.ts';
+import { inAdditionToOf } from './store/refund-rows.ts';
 
 export interface TemporalUi {
   readonly namespace: string;
@@ -42,7 +42,9 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
   const returnedRefunds = returnedRefundsIn(row.payment?.view);
   const failedRefunds = row.failedRefunds
     .filter(({ amountOwed }) => amountOwed > 0)
-    .map(({ refund, amountOwed }) => ({ refundId: refundIdOf(row.id, refund), amountOwed }));
+    .map(({ refundId, amountOwed }) => ({ refundId, amountOwed }));
+  const { debts, overpaid, moneyActions } = row;
+  const ofPayment = debts.find(({ refundId }) => refundId === undefined);
   const workflowError = workflowErrorOf(row);
   return {
     orderId: order.orderId,
@@ -64,6 +66,9 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     ...(amountCaptured !== undefined && { amountCaptured }),
     ...(returnedRefunds.length > 0 && { returnedRefunds }),
     ...(failedRefunds.length > 0 && { failedRefunds }),
+    ...(debts.length > 0 && { debts }),
+    ...(overpaid.length > 0 && { overpaid }),
+    ...(moneyActions.length > 0 && { moneyActions }),
     ...(row.unpaidResolves.length > 0 && { hasUnpaidResolve: true }),
     dispute,
     ...(dispute && { disputeHistory: disputeHistoryOf(row.payment) }),
@@ -75,7 +80,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     steps: steps.map((step) => ({
       ...documentOfStep(withSettlements(step, row.payment?.settlements)),
       ...expiryOf(step, row),
-      ...(step.name === 'payment' && holdField(step, step.compensationState, row.hold)),
+      ...(step.name === 'payment' && holdField(step, step.compensationState, row.hold, ofPayment)),
     })),
     reason: status === 'cancelled' ? row.reason : null,
     failure: failureOf(row, steps, details),
@@ -113,11 +118,13 @@ export function holdField(
   step: StepRecord,
   state: string,
   hold: Hold | undefined,
+  debt: Debt | undefined,
 ): Pick<StepDocument, 'hold'> {
   if (hold === undefined || state !== 'stuck' || resolveOf(step)) return {};
   // oxlint-disable-next-line no-unused-vars -- the resolve shows what clients need of them
   const { terms, ...shown } = hold;
-  return { hold: shown };
+  if (debt === undefined || shown.amountDue === undefined) return { hold: shown };
+  return { hold: { ...shown, amountDue: debt.next.do === 'pay' ? debt.next.amount : 0 } };
 }
 
 /** A resolve of `money-kept` comes after the saga has ended, so the step's own record does not have it. */

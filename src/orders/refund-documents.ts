@@ -2,15 +2,15 @@
 import {
   failureCodeOf,
   isLive,
+  outsideRefund,
   paymentWarning,
-  resolveOf,
+  providerRefundsOf,
   totalOf,
-  whyOwedAgain,
+  warningOf,
 } from '../domain/account/index.ts';
-import type { Money, OtherRefund } from '../domain/account/index.ts';
+import type { Debt, OtherRefund, SettledRefund } from '../domain/account/index.ts';
 import { formatMoney } from '../domain/money.ts';
 import type { ReportedRefund } from '../domain/payment-contract.ts';
-import type { Refund } from '../domain/refund.ts';
 import { pendingSteps, withNotes } from '../saga/model/index.ts';
 import { refundSaga } from '../workflows/refund-saga.ts';
 import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.ts';
@@ -18,19 +18,28 @@ import type { RefundDocument, StepDocument, TemporalUi } from './documents.ts';
 import { detailsOf } from './steps.ts';
 import { withPayment } from './store/order-rows.ts';
 import type { OrderRow } from './store/order-rows.ts';
-import { moneyStepOf, refundIdOf, refundIdOfKey, refundStatusOf } from './store/refund-rows.ts';
+import {
+  isWithdrawnInDoubt,
+  moneyStepOf,
+  refundIdOf,
+  refundIdOfKey,
+  refundStatusOf,
+} from './store/refund-rows.ts';
 import type { RefundRow } from './store/refund-rows.ts';
 
-/** Shows a refund with the status of its own saga, from which a trigger also picks the type of its event. */
-export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument {
+/**
+ * Shows a refund with the status of its own saga, from which a trigger also picks the type of its event.
+ *
+ * @param order adds the refund's debt.
+ */
+export function documentOfRefund(ui: TemporalUi, row: RefundRow, order?: OrderRow): RefundDocument {
   const { refundId, orderId, amountMinor, currency, restock } = row.input;
-  const { reason = null, operator = null, who = null } = row.request;
+  const { reason = null, operator = null, who = null, replaces } = row.request;
   const steps = withNotes(row.steps ?? pendingSteps(refundSaga, refundId, row.plan), row);
   const { reported } = row;
   const state = steps.find(({ name }) => name === 'refund')?.state;
   const isInOperatorsHands = state === 'stuck' || state === 'resolved';
-  const stoppedBy = state === 'stuck' && !resolveOf(moneyStepOf(row)) ? row.stoppedBy : [];
-  const duplicate = stoppedBy.length > 0 && row.hold === undefined;
+  const debt = order?.debts.find((one) => one.refundId === refundId);
   // Its document is final, and must not change when the payment is read.
   const isPaid = state === 'done' && reported?.status !== 'failed';
   return {
@@ -42,8 +51,8 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
     status: refundStatusOf(row),
     origin: 'api',
     ...providerFieldsOf(isPaid ? undefined : reported, currency, isInOperatorsHands),
-    ...(duplicate && { warning: `${whyNotSent(row, stoppedBy)} ${DUPLICATE_ADVICE}` }),
-    ...(stoppedBy.length > 0 && { stoppedBy: stoppedBy.map(({ id }) => id) }),
+    ...(replaces !== undefined && { replaces }),
+    ...(order && debtFields(order, debt)),
     // The call may have ended since the view was read.
     ...(state === 'refused' && { pendingReason: null }),
     needsAttention: row.status === 'needs_attention',
@@ -56,7 +65,8 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow): RefundDocument
     who,
     steps: steps.map((step) => ({
       ...documentOfStep(step),
-      ...(step.name === 'refund' && holdField(step, step.state, row.hold)),
+      ...(step.name === 'refund' && holdField(step, step.state, row.hold, debt)),
+      ...(isWithdrawnInDoubt(step) && { outcomeUnknown: true as const }),
     })),
     createdAt: row.createdAt.toISOString(),
     updatedAt: row.updatedAt.toISOString(),
@@ -98,75 +108,74 @@ export function documentOfReported(order: OrderRow, reported: OtherRefund): Refu
 /** All refunds of an order, oldest first. A compensation that has succeeded shows in the order's steps instead. */
 export function refundDocuments(
   ui: TemporalUi,
-  order: OrderRow,
+  stored: OrderRow,
   rows: readonly RefundRow[],
   { withCompensation = false } = {},
 ): RefundDocument[] {
-  const { money, failedRefunds } = withPayment(order, rows, order.payment);
-  const { matched, others, covers, dispute } = money;
+  const order = withPayment(stored, rows, stored.payment);
+  const { matched, others } = order.money;
   const own = rows.map((row) => {
-    const isDisputed = covers.refunds.get(row.id)?.dispute === 'stands';
-    const warning =
-      partlyPaidWarning(money, row.input) ??
-      (isDisputed && paymentWarning([], dispute, order.input.currency));
     const reported = matched.get(row.id);
     const isPaidAnyway = moneyStepOf(row)?.state === 'refused' && reported?.status === 'succeeded';
     return {
-      ...documentOfRefund(ui, { ...row, reported, reference: order.reference }),
+      ...documentOfRefund(ui, { ...row, reported, reference: order.reference }, order),
       ...(isPaidAnyway && { status: reported.status }),
-      ...(warning && { warning }),
     };
   });
   const atProvider = others
     .filter((one) => one.partOf === undefined || isLive(one))
     .filter((one) => withCompensation || !one.isCompensation || one.status !== 'succeeded')
-    .map((one) => documentOfReported(order, one));
-  const replacements = new Map(
-    failedRefunds.map(({ refund, replacedBy }) => [
-      refundIdOf(order.id, refund),
-      replacedBy.map((one) => refundIdOf(order.id, one)),
-    ]),
-  );
-  return [...own, ...atProvider]
+    .map((one) => {
+      const refund = documentOfReported(order, one);
+      const debt = order.debts.find(({ refundId }) => refundId === refund.refundId);
+      return { ...refund, ...debtFields(order, debt) };
+    });
+  const parts = order.settledRefunds
+    .filter(({ isPart }) => isPart)
+    .map((one) => documentOfPart(order, one));
+  return [...own, ...atProvider, ...parts]
     .map((one) => withSettlement(one, order))
-    .sort((one, other) => one.createdAt.localeCompare(other.createdAt))
-    .map((one) => withReplacement(one, replacements.get(one.refundId)));
+    .sort((one, other) => one.createdAt.localeCompare(other.createdAt));
+}
+
+/** A part of a failed refund that an operator pays outside the provider counts as a refund of its own. */
+export const documentOfPart = (
+  order: OrderRow,
+  { refundId, amount, at }: SettledRefund,
+): RefundDocument =>
+  documentOfReported(order, {
+    ...outsideRefund(amount, at),
+    id: `outside ${at}`,
+    partOf: refundId,
+  });
+
+function debtFields(
+  { payment, input: { currency } }: OrderRow,
+  debt: Debt | undefined,
+): Pick<RefundDocument, 'debt' | 'warning' | 'stoppedBy'> {
+  if (debt === undefined) return {};
+  const stoppedBy = debt.stop?.refunds;
+  const stops = providerRefundsOf(payment).filter(({ id }) => stoppedBy?.includes(id));
+  const warning = [
+    stoppedBy && debt.state === 'stuck' && whyNotSent(stops, currency),
+    warningOf(debt, currency),
+  ]
+    .filter(Boolean)
+    .join(' ');
+  return { debt, ...(warning && { warning }), ...(stoppedBy && { stoppedBy }) };
 }
 
 /** It stays in the step's `lastError`, so it has no advice that could become wrong. */
-export function whyNotSent({ input }: RefundRow, stoppedBy: readonly ReportedRefund[]): string {
-  const amount = formatMoney(totalOf(stoppedBy), input.currency);
+export function whyNotSent(stoppedBy: readonly ReportedRefund[], currency: string): string {
+  const amount = formatMoney(totalOf(stoppedBy), currency);
   const what = stoppedBy.length === 1 ? 'a refund' : 'refunds';
   return `Not sent: someone has made ${what} of ${amount} at the provider since this one was requested (${stoppedBy.map(({ id }) => id).join(', ')}).`;
-}
-
-const DUPLICATE_ADVICE =
-  'If that is this refund’s money, or a part of it, resolve this refund: it then says what is still to pay. If the customer is owed both, retry it in addition to those refunds.';
-
-/** For a resolved refund that has failed, although a part of its money has reached the customer. */
-export function partlyPaidWarning(
-  { others, covers }: Money,
-  { refundId, amountMinor, currency }: Pick<Refund, 'refundId' | 'amountMinor' | 'currency'>,
-): string | undefined {
-  const cover = covers.refunds.get(refundId);
-  if (cover === undefined || whyOwedAgain(cover) === undefined) return undefined;
-  const paid = totalOf(others.filter((one) => one.partOf === refundId && isLive(one)));
-  const returned = paid + (cover.dispute === 'stands' ? (cover.disputed ?? 0) : 0);
-  if (returned === 0) return undefined;
-  const rest = formatMoney(Math.max(0, amountMinor - returned), currency);
-  return `The customer has got ${formatMoney(returned, currency)} of this refund, which now counts by itself. Start a new refund for the other ${rest} only.`;
-}
-
-function withReplacement(refund: RefundDocument, ids: readonly string[] = []): RefundDocument {
-  if (isLive(refund) || ids.length === 0) return refund;
-  const warning = `The later refund${ids.length > 1 ? 's' : ''} ${ids.join(', ')} may have replaced this one, or a part of it. Pay only what the customer is still owed.`;
-  return { warning, ...refund };
 }
 
 /** A failed refund is settled after its saga has ended, so its own record does not show that. */
 function withSettlement(refund: RefundDocument, { settledRefunds }: OrderRow): RefundDocument {
   const { refundId } = refund;
-  const settled = settledRefunds.find((one) => one.refundId === refundId);
+  const settled = settledRefunds.find((one) => one.refundId === refundId && !one.isPart);
   if (settled === undefined) return refund;
   const steps =
     refund.steps.length > 0 ? refund.steps : pendingSteps(refundSaga, refundId, ['refund']);

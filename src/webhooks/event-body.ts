@@ -1,8 +1,19 @@
 import { documentOfRow } from '../orders/documents.ts';
-import type { TemporalUi } from '../orders/documents.ts';
+import type { RefundDocument, TemporalUi } from '../orders/documents.ts';
 import { documentOfRefund } from '../orders/refund-documents.ts';
-import { snapshotColumns, toOrderRow } from '../orders/store/order-rows.ts';
-import { REFUND_COLUMNS, toRefundRow } from '../orders/store/refund-rows.ts';
+import {
+  orderColumns,
+  refundsIn,
+  snapshotColumns,
+  toOrderRow,
+  withPayment,
+} from '../orders/store/order-rows.ts';
+import {
+  moneyStepOf,
+  paymentIn,
+  REFUND_COLUMNS,
+  toRefundRow,
+} from '../orders/store/refund-rows.ts';
 import { WORKFLOW_NOTE } from '../saga/internal/index.ts';
 import type { Limits } from '../saga/model/index.ts';
 import type { Columns } from '../saga/postgres/index.ts';
@@ -39,9 +50,25 @@ export async function renderBody(
   const [row] = await query<Columns>(sql, [eventId]);
   if (row === undefined) return (await query<{ body: string }>(READ_BODY, [eventId]))[0]?.body;
   const data = isRefund
-    ? documentOfRefund(ui, toRefundRow(row))
+    ? await refundOfSnapshot(query, ui, limits, row)
     : documentOfRow(ui, toOrderRow(row));
   const body = JSON.stringify({ type, timestamp: row['event_created_at'], data });
   const saved = await query(SAVE_BODY, [eventId, body, row['event_version']]);
   return saved.length > 0 ? body : renderBody(query, ui, limits, { eventId, type });
+}
+
+/** What to do about a stuck refund depends on the order's other refunds, which its snapshot lacks. */
+async function refundOfSnapshot(
+  query: Query,
+  ui: TemporalUi,
+  limits: Limits,
+  snapshot: Columns,
+): Promise<RefundDocument> {
+  const refund = toRefundRow(snapshot);
+  const sql = `select ${orderColumns(limits)} from orders o where o.order_id = $1`;
+  const isStuck = moneyStepOf(refund)?.state === 'stuck';
+  const [row] = isStuck ? await query<Columns>(sql, [refund.input.orderId]) : [];
+  if (row === undefined) return documentOfRefund(ui, refund);
+  const refunds = refundsIn(row).map((one) => (one.id === refund.id ? refund : one));
+  return documentOfRefund(ui, refund, withPayment(toOrderRow(row), refunds, paymentIn(snapshot)));
 }

@@ -1,81 +1,81 @@
 /** What a resolve of an order's payment does. */
 import type { Static } from 'typebox';
-import { paymentStepOf, resolveOf, termsFor } from '../../domain/account/index.ts';
+import { paymentStepOf, resolveOf } from '../../domain/account/index.ts';
+import type { Debt } from '../../domain/account/index.ts';
 import type { Resolver } from '../../orders/mirror/held-resolves.ts';
-import type { MoneyCall } from '../../orders/store/held-calls.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import { isFinal } from '../../saga/model/index.ts';
 import type { SagaRow } from '../../saga/postgres/index.ts';
 import { API_PROBLEMS } from '../problems.ts';
 import type { RouteContext } from '../routes/context.ts';
 import { stateOf } from '../schemas/accepted-request.ts';
 import type { AcceptedRequest } from '../schemas/accepted-request.ts';
-import { heldProblem, isOwnHold, recallHistories, requireTakeover } from './hold-rules.ts';
-import { isAsStored, refusePaidOutside, whyNotCompensation } from './resolve-rules.ts';
-import { compensationWarning, heldWarning, warningField } from './resolve-warnings.ts';
+import { holdForResolve, recallHistories } from './hold-rules.ts';
+import type { CallRequest, MoneyResolve } from './hold-rules.ts';
+import { amountPaidOutside } from './resolve-rules.ts';
+import { requireStored, warningField } from './resolve-warnings.ts';
 
-type Accepted = Static<typeof AcceptedRequest>;
+export const compensationRequest = (
+  order: OrderRow,
+  by: Resolver,
+  liftHold: boolean,
+): CallRequest => ({
+  order,
+  call: { orderId: order.id, sagaId: order.id },
+  by,
+  liftHold,
+  notStuck: () => notStuck(order),
+});
+
+export const notStuck = ({ id: orderId }: SagaRow): Problem =>
+  new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
 
 /** Resolves the payment's stuck compensation, or settles `money-kept`. */
 export async function resolvePayment(
   context: RouteContext,
-  stored: OrderRow,
-  by: Resolver,
-  { paidOutside, liftHold }: { readonly paidOutside: boolean; readonly liftHold: boolean },
-): Promise<Accepted> {
-  const { orders, payments, mirror, holds } = context;
-  const isNew = resolveOf(paymentStepOf(stored)) === undefined;
-  if (isNew && !paidOutside && !isFinal(stored.status))
-    return holdCompensation(context, stored, by);
+  request: CallRequest,
+  resolve: MoneyResolve,
+): Promise<Static<typeof AcceptedRequest>> {
+  const { order } = request;
+  const isKept = order.status === 'cancelled';
+  await (isKept ? settleKept : resolveCompensation)(context, request, resolve);
+  const after = (await context.mirror.store.read(order.id))?.order ?? order;
+  const stored = resolveOf(paymentStepOf(after));
+  if (!isKept) requireStored(request, resolve.paidOutside, stored, after.hold !== undefined);
+  return { ...stateOf(order), ...warningField(debtOf(after), order.input.currency) };
+}
 
-  // A resolve covers only the money that the provider is known to hold by now.
-  const read = await payments.tryRead(stored);
-  const { order, isStale } = read;
-  const command = { ...by, terms: termsFor(order.payment, isStale, paidOutside) };
-  if (order.status === 'cancelled') {
-    if (!(await mirror.settle(order, command))) throw notStuck(order);
-  } else {
-    const isRepeat = resolveOf(paymentStepOf(order)) !== undefined;
-    if (paidOutside && !isRepeat) refusePaidOutside(order, whyNotCompensation(read));
-    const hold = isRepeat ? undefined : order.hold;
-    if (hold) requireTakeover(hold, by, liftHold, () => notStuck(order));
-    const isTaken = hold
-      ? await holds.payOutside(order, compensationOf(order), by, isStale)
-      : await orders.signalOperator(order, 'resolve', { step: 'payment', ...command });
-    const after = await orders.options.store.read(order.tenant, order.id);
-    if (!isTaken || !isAsStored(resolveOf(after && paymentStepOf(after)), paidOutside))
-      throw notStuck(order);
+async function resolveCompensation(
+  context: RouteContext,
+  request: CallRequest,
+  resolve: MoneyResolve,
+): Promise<void> {
+  const { orders, payments } = context;
+  const { order, by } = request;
+  if (resolveOf(paymentStepOf(order))) {
+    // A repeat tells the workflow again.
+    if (await orders.signalOperator(order, 'resolve', { step: 'payment', ...by })) return;
+    throw notStuck(order);
   }
-  return { ...stateOf(order), ...warningField(read, compensationWarning(order)) };
+  if (order.status === 'confirmed') throw notStuck(order);
+  await recallHistories(orders, order);
+  const isStale = resolve.paidOutside && (await payments.tryRead(order)).isStale;
+  await holdForResolve(context, request, resolve, isStale);
 }
 
-async function holdCompensation(
-  { orders, payments, mirror, holds }: RouteContext,
-  stored: OrderRow,
-  by: Resolver,
-): Promise<Accepted> {
-  const reread = async (): Promise<OrderRow> =>
-    (await mirror.store.read(stored.id))?.order ?? stored;
-  await recallHistories(orders, stored);
-  const before = await reread();
-  const step = paymentStepOf(before);
-  if (step?.compensationState !== 'stuck' || resolveOf(step)) throw notStuck(before);
-  const call = compensationOf(before);
-  const hold = await holds.hold(call, by);
-  const read = await payments.readForHolds(before);
-  if (!isOwnHold(by, hold)) throw heldProblem(notStuck(before), hold);
-
-  const after = await reread();
-  const resolve = resolveOf(paymentStepOf(after));
-  if (resolve === undefined && after.hold)
-    return { ...stateOf(before), warning: heldWarning(after) };
-  if (resolve === undefined || !isOwnHold(by, resolve) || !isAsStored(resolve, false))
-    throw notStuck(after);
-  return { ...stateOf(before), ...warningField(read, compensationWarning(read.order)) };
+/** A resolve covers only the money that the provider is known to have by now. */
+async function settleKept(
+  { payments, decisions }: RouteContext,
+  { order, by }: CallRequest,
+  { paidOutside, amount }: MoneyResolve,
+): Promise<void> {
+  const { isStale } = await payments.tryRead(order);
+  await decisions.settleKept(order, by, { isStale, paidOutside }, (locked) => {
+    const debt = debtOf(locked);
+    if (debt?.state !== 'kept') throw notStuck(order);
+    return amountPaidOutside(locked, debt, { amount, isTold: true, isStale });
+  });
 }
 
-export const compensationOf = ({ id }: OrderRow): MoneyCall => ({ orderId: id, sagaId: id });
-
-export const notStuck = ({ id: orderId }: SagaRow): Problem =>
-  new Problem(API_PROBLEMS['undo-not-stuck'], { fields: { orderId } });
+const debtOf = ({ debts }: OrderRow): Debt | undefined =>
+  debts.find(({ refundId }) => refundId === undefined);

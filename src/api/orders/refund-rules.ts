@@ -1,4 +1,6 @@
 /** What a refund request means for an order, and whether it may start. */
+import { instructionOf } from '../../domain/account/index.ts';
+import type { Debt } from '../../domain/account/index.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { areSameUnits, withoutUnits } from '../../domain/items.ts';
 import { itemsInWords } from '../../domain/order.ts';
@@ -12,6 +14,7 @@ import { inFieldOrder } from '../schemas/items.ts';
 
 export interface RefundAsked {
   readonly amount?: number;
+  readonly replaces?: string;
   readonly restock?: boolean;
   readonly items?: readonly OrderItem[];
 }
@@ -24,7 +27,9 @@ export interface RefundSupport {
 
 /** Fills in what the request leaves open. @param order without this refund, here and below. */
 export function refundOf(refundId: string, asked: RefundAsked, order: OrderRow): Refund {
-  const { amount = order.money.remainder, restock = false } = asked;
+  const replaced = asked.replaces === undefined ? undefined : replacedIn(order, asked);
+  const owed = replaced?.left ?? order.money.remainder;
+  const { amount = owed, restock = false } = asked;
   const { orderId, currency } = order.input;
   // A release would also take the units of a pending return, which may yet be rejected.
   const isRest = restock && !areSameUnits(order.returnable, order.input.items);
@@ -51,6 +56,7 @@ export function whyNotRefundable(
   // Without an amount and without goods, a request with `restock` is a refund of nothing.
   const isOnlyGoods =
     order.status === 'confirmed' &&
+    asked.replaces === undefined &&
     amountMinor === 0 &&
     (asked.amount === 0 || returnsGoods(refund));
   if (isOnlyGoods) return whyNotReturnable(refund, order, support);
@@ -59,10 +65,12 @@ export function whyNotRefundable(
   const { remainder: refundable, amountKept, dispute } = order.money;
   if (order.decision !== null && rulesOutRefunds(dispute))
     return new Problem(API_PROBLEMS['order-disputed'], { fields });
+  const notOwed = whyNotReplaceable(asked, refund, order);
+  if (notOwed !== undefined) return notOwed;
   if (order.status !== 'confirmed' && amountKept === 0)
     return new Problem(API_PROBLEMS['order-not-refundable'], { fields });
   if (restock && amountKept > 0)
-    return invalid('body/restock is not valid for a cancelled order, which holds no stock.');
+    return invalid('body/restock is not valid for a cancelled order, which has no stock.');
   if (amountMinor === 0 || amountMinor > refundable) {
     return new Problem(API_PROBLEMS['refund-exceeds-charge'], {
       fields: { orderId, refundable },
@@ -70,6 +78,34 @@ export function whyNotRefundable(
     });
   }
   return returnsGoods(refund) ? whyNotReturnable(refund, order, support) : undefined;
+}
+
+const replacedIn = ({ debts }: OrderRow, { replaces }: RefundAsked): Debt | undefined =>
+  debts.find(({ refundId }) => refundId === replaces);
+
+/** $10 has failed, and a colleague has replaced $6 of it: a second refund may replace only $4. */
+function whyNotReplaceable(
+  asked: RefundAsked,
+  { orderId, amountMinor, currency }: Refund,
+  order: OrderRow,
+): Problem | undefined {
+  if (asked.replaces === undefined) return undefined;
+  const refused = (reason: string): Problem =>
+    new Problem(API_PROBLEMS['refund-not-owed'], {
+      detail: `body/replaces ${reason}`,
+      fields: { orderId },
+    });
+  // A cancelled order owes its money as a whole, so its remainder is the cap.
+  const hasFailed = order.failedRefunds.some(({ refundId }) => refundId === asked.replaces);
+  if (order.status !== 'confirmed' && hasFailed) return undefined;
+  const debt = replacedIn(order, asked);
+  if (debt === undefined) return refused('is not a failed refund of this order.');
+  if (debt.state === 'closed') return refused(`owes nothing. ${instructionOf(debt, currency)}`);
+  if (debt.state !== 'failed')
+    return refused('has not failed, and its call may still pay. Retry it, or withdraw it first.');
+  return amountMinor > debt.left
+    ? refused(`still owes ${debt.left}, which is less than the amount ${amountMinor}.`)
+    : undefined;
 }
 
 function whyNotReturnable(

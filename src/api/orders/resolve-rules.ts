@@ -1,83 +1,76 @@
-/** When a resolve of money may have `paidOutside`. */
-import {
-  balanceAt,
-  dashboardRefundsLike,
-  isOnlyAuthorized,
-  isPaidOutside,
-  paymentWarning,
-  refundUnder,
-} from '../../domain/account/index.ts';
-import { rulesOutRefunds } from '../../domain/dispute.ts';
+/** When a resolve of money may have `paidOutside`. The account decides, and this says why. */
+import { instructionOf, paymentWarning, providerRefundsOf } from '../../domain/account/index.ts';
+import type { Debt, Due } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { partialCaptureAdvice } from '../../domain/partial-capture.ts';
-import type { RefundDocument } from '../../orders/documents.ts';
-import type { PaymentRead } from '../../orders/mirror/payment-updates.ts';
-import { partlyPaidWarning } from '../../orders/refund-documents.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
-import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.ts';
-import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import type { Intervention } from '../../saga/model/index.ts';
 import { API_PROBLEMS } from '../problems.ts';
-import { madeAs } from './resolve-warnings.ts';
 
 export const NO_MONEY = 'This step returns no money.';
 
-const HOLDINGS_UNKNOWN =
+const CHARGE_UNKNOWN =
   "The payment could not be read, so it is unknown what the provider has charged. Look it up in the provider's dashboard, refund any charge there, and resolve it as returned through the provider.";
 
-/** @throws Problem if there is a reason. */
-export function refusePaidOutside({ id: orderId }: OrderRow, reason: string | undefined): void {
-  if (reason === undefined) return;
-  const detail = `body/paidOutside is refused, and nothing was stored. ${reason}`;
-  throw new Problem(API_PROBLEMS['paid-outside-refused'], { detail, fields: { orderId } });
+export const outsideRefused = (
+  { id: orderId }: OrderRow,
+  reason: string,
+  amountDue?: number,
+): Problem =>
+  new Problem(API_PROBLEMS['paid-outside-refused'], {
+    detail: `body/paidOutside is refused, and nothing was stored. ${reason}`,
+    fields: { orderId, amountDue },
+  });
+
+export interface Outside {
+  /** What is due of a stuck refund, if the resolve names refunds that are other money. */
+  readonly due?: Due;
+  /** What the operator means to pay. */
+  readonly amount?: number | undefined;
+  /** Whether the operator is known to have seen what is due. */
+  readonly isTold: boolean;
+  readonly isStale: boolean;
 }
 
-/** A repeat of a resolve stores nothing, so it must not seem to have changed which way the money goes. */
-export const isAsStored = (stored: Intervention | undefined, paidOutside: boolean): boolean =>
-  stored === undefined || isPaidOutside(stored) === paidOutside;
-
-/** Why the money of a stuck compensation cannot be paid outside the provider, if it cannot. */
-export function whyNotCompensation({ order, isStale }: PaymentRead): string | undefined {
-  if (order.partialCapture) return partialCaptureAdvice(order.partialCapture, false);
-  const view = order.payment?.view ?? null;
-  const isHeld =
-    balanceAt(order, { view, paidOutside: true }) > 0 &&
-    (view !== null || !isOnlyAuthorized(order.steps ?? []));
-  // What a dispute has left is owed, however the dispute ends.
-  const dispute = isHeld ? null : view?.dispute;
-  const nothingHeld = isStale ? HOLDINGS_UNKNOWN : 'The provider holds no money of this order.';
-  return (
-    paymentWarning(view?.providerRefunds ?? [], dispute, order.input.currency) ??
-    (isHeld ? undefined : nothingHeld)
+/**
+ * Outside pays only what is due, and only an operator who knows that amount. $10 is stuck, and the dashboard shows $7:
+ * the resolve must say $3.
+ *
+ * @throws Problem if nothing may be paid, or another amount.
+ */
+export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside): number {
+  const { amount, isTold } = outside;
+  const due = debt.refundId === undefined ? undefined : outside.due;
+  const ofResolve = due && !due.isPending && debt.left > 0 ? due.amount : 0;
+  const amountDue = due ? ofResolve : (debt.amountDue ?? 0);
+  if (amountDue === 0) throw outsideRefused(order, whyNothingIsDue(order, debt, outside));
+  if (amount === amountDue || (amount === undefined && (isTold || amountDue === debt.amount)))
+    return amountDue;
+  const money = (minor: number): string => formatMoney(minor, order.input.currency);
+  const parts = due?.paidBy?.refunds.map(({ id }) => id) ?? [];
+  const counted = parts.length > 0 ? `, if ${parts.join(', ')} is this refund’s money` : '';
+  throw outsideRefused(
+    order,
+    `${money(amountDue)} of ${money(debt.amount)} is due${counted}. To pay that, confirm the amount ${amountDue}.`,
+    amountDue,
   );
 }
 
-/** The same for a stuck refund. */
-export function whyNotStuckRefund(
-  { payment, input, money }: OrderRow,
-  refund: RefundRow,
-): string | undefined {
-  const sent = refundUnder(refund.key, payment?.view);
-  if (sent?.status === 'succeeded') return madeAs(sent.id);
+function whyNothingIsDue(order: OrderRow, debt: Debt, { due, isStale }: Outside): string {
+  const { payment, partialCapture, money, input } = order;
+  const { refundId, state, left } = debt;
+  if (state === 'failed' || state === 'closed') return instructionOf(debt, input.currency);
+  if (refundId === undefined && partialCapture) return partialCaptureAdvice(partialCapture, false);
+  const ids = [...debt.paidBy, ...(due?.paidBy?.refunds ?? [])].flatMap(({ id }) => id ?? []);
+  const related = providerRefundsOf(payment).filter(({ id }) => !refundId || ids.includes(id));
+  const warning = paymentWarning(related, money.dispute, input.currency);
+  if (warning !== undefined) return warning;
+  if (refundId === undefined)
+    return isStale ? CHARGE_UNKNOWN : 'The provider has no money of this order.';
   // Without a view, only the refund's own call says that it is pending.
-  if (sent === undefined && moneyStepOf(refund)?.waitingSince !== undefined)
+  if (left === 0 && ids.length === 0)
     return 'The refund is pending at the provider. Retry it for its result.';
-  // What the provider shows of a held refund is not paid again, so neither a dispute nor a dashboard refund is in the way.
-  if (refund.hold) return paymentWarning(sent ? [sent] : [], null, input.currency);
-  const related = [...(sent ? [sent] : []), ...dashboardRefundsLike(toOwnRefund(refund), payment)];
-  return paymentWarning(related, money.dispute, input.currency);
-}
-
-/** The same for a refund that has failed. */
-export function whyNotFailedRefund(
-  { money }: OrderRow,
-  { refundId, amount, currency }: RefundDocument,
-): string | undefined {
-  const partlyPaid = partlyPaidWarning(money, { refundId, amountMinor: amount, currency });
-  if (partlyPaid !== undefined) return partlyPaid;
-  if (rulesOutRefunds(money.dispute)) return paymentWarning([], money.dispute, currency);
-  return amount > money.remainder
-    ? `The refund is of ${formatMoney(amount, currency)}, and only ${formatMoney(money.remainder, currency)} remains to be returned.`
-    : undefined;
+  return ids.length > 0
+    ? `The provider has paid this refund as ${[...new Set(ids)].join(', ')}, unless that is other money. Do not pay it again: resolve it as returned through the provider.`
+    : 'Nothing of the charge is left to return.';
 }

@@ -46,7 +46,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const refunds = bindRefunds(config, logger, pool, client);
   const refundStore = createRefundStore(pool);
   const documents = { namespace, temporalUiUrl };
-  const { mirror, updates, holds } = bindMirror({
+  const { mirror, updates, holds, decisions } = bindMirror({
     config,
     logger,
     pool,
@@ -66,6 +66,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
     mirror,
     payments: updates,
     holds,
+    decisions,
     documents,
     addressOf: publicAddresses(config),
   };

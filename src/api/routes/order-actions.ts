@@ -10,8 +10,8 @@ import {
 import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { orderResponse } from '../openapi/responses.ts';
 import { liftForRetry } from '../orders/hold-rules.ts';
-import { compensationOf, notStuck, resolvePayment } from '../orders/payment-resolves.ts';
-import { NO_MONEY, refusePaidOutside } from '../orders/resolve-rules.ts';
+import { compensationRequest, notStuck, resolvePayment } from '../orders/payment-resolves.ts';
+import { NO_MONEY, outsideRefused } from '../orders/resolve-rules.ts';
 import { invalid } from '../problems.ts';
 import { AcceptedRequest, stateOf } from '../schemas/accepted-request.ts';
 import { closed, NoQuery, OrderParams } from '../schemas/common.ts';
@@ -20,8 +20,10 @@ import {
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
+  requireOutsideForAmount,
   RESOLVE_EXAMPLE,
   RESOLVE_FIELDS,
+  resolverOf,
   RETRY_EXAMPLE,
   RETRY_FIELDS,
 } from '../schemas/operator-actions.ts';
@@ -65,7 +67,7 @@ const ACTIONS = {
 
 /** For operators, `POST /orders/{orderId}/undo/retry` and `…/undo/resolve`. */
 export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, orders, readOrder, holds } = context;
+  const { authentication, orders, readOrder } = context;
   const schema = {
     tags: ['operators'],
     params: OrderParams,
@@ -83,15 +85,12 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
     },
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
-      const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, liftHold } = request.body;
+      const { step, liftHold = false } = request.body;
+      const by = resolverOf(authentication.operatorOf(request), request.body);
       requirePlanned(order, step);
-      if (step === 'payment') {
-        const retry = { operator, liftHold, notStuck: () => notStuck(order) };
-        await liftForRetry(holds, compensationOf(order), order.hold, retry);
-      }
-      if (!(await orders.signalOperator(order, 'retry', { step, who, operator, why })))
-        throw notStuck(order);
+      if (step === 'payment')
+        await liftForRetry(context, compensationRequest(order, by, liftHold), order.hold);
+      if (!(await orders.signalOperator(order, 'retry', { step, ...by }))) throw notStuck(order);
       return reply.code(202).send(stateOf(order));
     },
   );
@@ -110,15 +109,15 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
     },
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
-      const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, paidOutside = false, liftHold = false } = request.body;
+      const { step, amount, paidOutside = false, liftHold = false } = request.body;
+      const by = resolverOf(authentication.operatorOf(request), request.body);
       requirePlanned(order, step);
-      const by = { who, operator, why };
-      if (step === 'payment')
-        return reply
-          .code(202)
-          .send(await resolvePayment(context, order, by, { paidOutside, liftHold }));
-      if (paidOutside) refusePaidOutside(order, NO_MONEY);
+      requireOutsideForAmount(paidOutside, amount);
+      if (step === 'payment') {
+        const asked = compensationRequest(order, by, liftHold);
+        return reply.code(202).send(await resolvePayment(context, asked, { paidOutside, amount }));
+      }
+      if (paidOutside) throw outsideRefused(order, NO_MONEY);
       if (!(await orders.signalOperator(order, 'resolve', { step, ...by }))) throw notStuck(order);
       return reply.code(202).send(stateOf(order));
     },

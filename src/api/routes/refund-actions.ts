@@ -1,24 +1,31 @@
 import { Type } from 'typebox';
-import { isDashboardRefund, providerRefundsOf } from '../../domain/account/index.ts';
+import { instructionOf, isDashboardRefund, providerRefundsOf } from '../../domain/account/index.ts';
+import { formatMoney } from '../../domain/money.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { retryTerms } from '../../orders/store/refund-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
+import { Problem } from '../../platform/http/problem.ts';
 import { targetOf } from '../../saga/internal/index.ts';
 import { refundSaga } from '../../workflows/refund-saga.ts';
 import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { liftForRetry } from '../orders/hold-rules.ts';
-import { notStuck, resolveRefund, rowsOf } from '../orders/refund-resolves.ts';
-import { invalid } from '../problems.ts';
-import { closed, NoQuery, optional, text } from '../schemas/common.ts';
+import { requireNoOlderProcess } from '../orders/refund-decisions.ts';
+import { notStuck, refundRequest, resolveRefund, rowOf } from '../orders/refund-resolves.ts';
+import { API_PROBLEMS, invalid } from '../problems.ts';
+import { closed, NoQuery, optional } from '../schemas/common.ts';
 import { RefundResponse } from '../schemas/documents.ts';
 import {
   ACTION_PROBLEMS,
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
+  refundIds,
+  requireOutsideForAmount,
   RESOLVE_EXAMPLE,
   RESOLVE_FIELDS,
+  resolverOf,
   RETRY_EXAMPLE,
   RETRY_FIELDS,
 } from '../schemas/operator-actions.ts';
@@ -44,12 +51,8 @@ const RetryBody = Type.Object(
   {
     ...ActionBody.properties,
     ...RETRY_FIELDS,
-    inAdditionTo: optional(
-      Type.Array(text(255, 'The provider’s id of a refund.', { examples: ['re_3Nx'] }), {
-        maxItems: 1_000,
-        description:
-          'The refunds in `stoppedBy` that you have seen, if the customer is owed them and this one too. They never count as this refund’s money.',
-      }),
+    inAdditionTo: refundIds(
+      'The refunds in `stoppedBy` that you have seen, if the customer is owed them and this one too. They never count as this refund’s money.',
     ),
     bulk: optional(
       Type.Boolean({
@@ -62,7 +65,13 @@ const RetryBody = Type.Object(
 );
 
 const ResolveBody = Type.Object(
-  { ...ActionBody.properties, ...RESOLVE_FIELDS },
+  {
+    ...ActionBody.properties,
+    ...RESOLVE_FIELDS,
+    inAdditionTo: refundIds(
+      'The refunds in `stoppedBy` that are other money. A resolve counts all others as this refund’s.',
+    ),
+  },
   { ...closed, examples: [RESOLVE_EXAMPLE] },
 );
 
@@ -77,13 +86,13 @@ const ACTIONS = {
   resolve: {
     operationId: 'resolveRefund',
     summary: 'Stop the stuck step of a refund, to settle it by other means',
-    description: `${AFTER_RESOLVE} A repeat with the same token and \`why\` never acts on another step. ${DEFAULT_STEP} With \`paidOutside\`, it also settles a refund that has failed.`,
+    description: `${AFTER_RESOLVE} A repeat with the same token and \`why\` never acts on another step. ${DEFAULT_STEP} With \`paidOutside\`, it also settles what a failed refund still owes.`,
   },
 };
 
 /** Lets an operator retry or resolve a stuck refund. */
 export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, refunds, readOrder, holds } = context;
+  const { authentication, refunds, readOrder } = context;
   const schema = {
     tags: ['operators'],
     params: RefundParams,
@@ -98,24 +107,30 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
     '/orders/:orderId/refunds/:refundId/retry',
     {
       config: { access: 'operator' },
-      schema: { ...ACTIONS.retry, ...schema, body: RetryBody, problems },
+      schema: {
+        ...ACTIONS.retry,
+        ...schema,
+        body: RetryBody,
+        problems: [...problems, 'retry-refused'],
+      },
       preValidation: rejectCardData(),
     },
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const refund = await readRefund(context, request);
-      const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, bulk, liftHold, inAdditionTo = [] } = request.body;
+      const by = resolverOf(authentication.operatorOf(request), request.body);
+      const { step, bulk, liftHold = false, inAdditionTo = [] } = request.body;
       if (bulk && (liftHold || inAdditionTo.length > 0))
         throw invalid(
           'body/bulk rules out liftHold and inAdditionTo, which are decisions about one refund.',
         );
       requireDashboardRefunds(order, inAdditionTo);
-      const { row } = await rowsOf(context, order, refund);
-      const command = { step, who, operator, why, terms: retryTerms(inAdditionTo) };
+      const asked = refundRequest(order, refund, by, liftHold);
+      const row = await rowOf(context, asked);
+      const command = { step, ...by, terms: retryTerms(inAdditionTo) };
       if (targetOf(row.steps ?? [], { ...command, action: 'retry' }, 'state')?.name === 'refund') {
-        const call = { orderId: order.id, sagaId: row.id };
-        await liftForRetry(holds, call, row.hold, { operator, liftHold, notStuck });
+        if (row.hold ? liftHold : inAdditionTo.length > 0) requireSendable(refund, inAdditionTo);
+        await liftForRetry(context, asked, row.hold);
       }
       if (!(await refunds.signalOperator(row, 'retry', command))) throw notStuck();
       return reply.code(202).send(refund);
@@ -130,17 +145,27 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
         ...ACTIONS.resolve,
         ...schema,
         body: ResolveBody,
-        problems: [...problems, 'paid-outside-refused'],
+        problems: [...problems, 'paid-outside-refused', 'upgrade-in-progress'],
       },
       preValidation: rejectCardData(),
     },
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
-      const operator = authentication.operatorOf(request) ?? '';
-      const { step, why, who = operator, paidOutside = false, liftHold = false } = request.body;
-      const resolve = { step, who, operator, why, paidOutside, liftHold };
+      const {
+        step,
+        amount,
+        inAdditionTo = [],
+        paidOutside = false,
+        liftHold = false,
+      } = request.body;
+      requireOutsideForAmount(paidOutside, amount);
+      requireDashboardRefunds(order, inAdditionTo);
+      if (inAdditionTo.length > 0) await requireNoOlderProcess(context);
       const read = (): ReturnType<typeof readRefund> => readRefund(context, request);
-      return reply.code(202).send(await resolveRefund(context, order, read, resolve));
+      const by = resolverOf(authentication.operatorOf(request), request.body);
+      const asked = refundRequest(order, await read(), by, liftHold);
+      const resolve = { step, paidOutside, amount, inAdditionTo };
+      return reply.code(202).send(await resolveRefund(context, asked, resolve, read));
     },
   );
 }
@@ -152,5 +177,32 @@ function requireDashboardRefunds({ payment }: OrderRow, ids: readonly string[]):
   if (index >= 0)
     throw invalid(
       `body/inAdditionTo/${index} is not a refund that was made at the provider for this order. Take the ids from the refund's stoppedBy.`,
+    );
+}
+
+/**
+ * A retry sends the whole refund or nothing. With $9 of a held $10 paid, lifting the hold makes it $19 in all.
+ *
+ * @throws Problem if the refund does not fit, or if a lift has not named what the provider has paid.
+ */
+function requireSendable(
+  { orderId, currency, debt }: RefundDocument,
+  named: readonly string[],
+): void {
+  if (debt?.state !== 'stuck' && debt?.state !== 'held') return;
+  const refused = (reason: string): Problem =>
+    new Problem(API_PROBLEMS['retry-refused'], {
+      detail: `Nothing was sent. ${reason}`,
+      fields: { orderId },
+    });
+  const { stop, state, actions } = debt;
+  const whole = formatMoney(debt.amount, currency);
+  if (!actions.includes('retry'))
+    throw refused(
+      `The provider cannot refund the whole ${whole}. ${instructionOf(debt, currency)}`,
+    );
+  if (state === 'held' && stop?.refunds.some((id) => !named.includes(id)))
+    throw refused(
+      `A retry sends the whole ${whole}, for ${formatMoney(stop.amountInAll, currency)} in all. If the customer is owed that, retry it in addition to ${stop.refunds.join(', ')}.`,
     );
 }

@@ -103,7 +103,11 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
     },
     async (request) => {
       const rows = await refundStore.needingAttention(authentication.reachOf(request));
-      return { refunds: rows.map((row) => documentOfRefund(documents, row)) };
+      const orders = await context.reader.readMany(rows.map(({ input }) => input.orderId));
+      const byId = new Map(orders.map((order) => [order.id, order]));
+      return {
+        refunds: rows.map((row) => documentOfRefund(documents, row, byId.get(row.input.orderId))),
+      };
     },
   );
 }

@@ -63,6 +63,7 @@ export function addRefundRoutes(app: HttpApp, context: RouteContext): void {
           'order-not-refundable',
           'order-disputed',
           'refund-exceeds-charge',
+          'refund-not-owed',
           'refunds-not-supported',
           'restock-exceeds-order',
           'returns-not-supported',
@@ -107,7 +108,14 @@ async function startRefund(
     return await reply.startOnce(refunds, () => refund, {
       tenant,
       scope,
-      columns: { request: { reason, who, operator: authentication.operatorOf(request) } },
+      columns: {
+        request: {
+          reason,
+          who,
+          replaces: asked.replaces,
+          operator: authentication.operatorOf(request),
+        },
+      },
       whileStuck: { needsAttention: true },
       admit: async (tx) => {
         const locked = await mirror.lockForRefund(tx, order, refundId);
@@ -126,8 +134,10 @@ async function startRefund(
 /** Another refund was added, or failed, between the read of what remains and the lock. Nothing was written. */
 class RemainderChanged extends Error {}
 
-function requireConsistent({ amount, restock, items }: RefundRequest['body']): void {
+function requireConsistent({ amount, restock, items, replaces }: RefundRequest['body']): void {
   requireDistinctSkus(items);
+  if (amount === 0 && replaces !== undefined)
+    throw invalid('body/amount must be >= 1 with replaces.');
   if (restock === true) return;
   if (items !== undefined) throw invalid('body/items is valid only with "restock": true.');
   if (amount === 0) throw invalid('body/amount must be >= 1, unless "restock" is true.');

@@ -1,6 +1,8 @@
 /** What the routes that retry or resolve a stuck call have in common. */
 import { Type } from 'typebox';
-import { ORDER_LIMITS } from '../../domain/limits.ts';
+import type { Static } from 'typebox';
+import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
+import { invalid } from '../problems.ts';
 import { closed, optional, text, Who } from './common.ts';
 
 export const OperatorBody = Type.Object(
@@ -13,6 +15,20 @@ export const OperatorBody = Type.Object(
   closed,
 );
 
+/** Who acts, and why. `who` defaults to the name of the token. */
+export const resolverOf = (
+  operator = '',
+  { who = operator, why }: Static<typeof OperatorBody>,
+): Readonly<Record<'who' | 'operator' | 'why', string>> => ({ who, operator, why });
+
+export const refundIds = (description: string) =>
+  optional(
+    Type.Array(text(255, 'The id of a refund.', { examples: ['re_3Nx'] }), {
+      maxItems: 1_000,
+      description,
+    }),
+  );
+
 export const RETRY_EXAMPLE = { who: 'grace', why: 'the payment service is fixed' };
 export const RESOLVE_EXAMPLE = { who: 'grace', why: 'I will refund it at the provider' };
 
@@ -21,7 +37,7 @@ export const RETRY_FIELDS = {
   liftHold: optional(
     Type.Boolean({
       description:
-        'True to retry a call that a resolve holds, or to take over a colleague’s hold with `paidOutside`. First make sure that nobody is refunding it at the provider.',
+        'True to retry a call that a resolve holds, or to take over a colleague’s hold with `paidOutside` or a withdrawal. First make sure that nobody is refunding it at the provider.',
     }),
   ),
 };
@@ -32,7 +48,16 @@ export const RESOLVE_FIELDS = {
   paidOutside: optional(
     Type.Boolean({
       description:
-        'True if you return this money outside the provider, such as by bank transfer. It then counts as returned, whatever happens at the provider. If a resolve holds the call, you pay only its `amountDue`.',
+        'True if you return this money outside the provider, such as by bank transfer. It then counts as returned, whatever happens at the provider. You pay only the debt’s `amountDue`.',
+    }),
+  ),
+  amount: optional(
+    Type.Integer({
+      minimum: 1,
+      maximum: LARGEST_AMOUNT,
+      format: 'int64',
+      description:
+        'With `paidOutside`: the debt’s `amountDue`, as you have seen it. Any other amount gets 409. It is required if less than a refund’s whole amount is due, unless you hold its call.',
     }),
   ),
 };
@@ -40,6 +65,12 @@ export const RESOLVE_FIELDS = {
 export const ACTION_STORED =
   'The action is stored, also while Temporal is down, and takes effect when a worker runs it.';
 export const AFTER_RESOLVE =
-  'No new call is made. A resolve of money without `paidOutside` takes effect once the provider shows that money. Until then the step stays `stuck`, and its `hold` says what to refund at the provider. Any other resolve takes effect at once, as does one whose payment can never be read. Then wait until the step is no longer `stuck`. If it is `done`, the service has paid. If it is `resolved`, pay what the provider still holds, but no money that is pending or disputed. Check the provider first if the step has `outcomeUnknown`. Any further retry or resolve of the step returns 409.';
+  'No new call is made. A resolve of money without `paidOutside` takes effect once the provider has paid that money. Until then the step stays `stuck`, and has a `hold`. Any other resolve takes effect at once, as does one whose payment can never be read. Then do what the debt’s `next` says, and pay no sooner. Any further retry or resolve of the step returns 409.';
 
 export const ACTION_PROBLEMS = ['card-data-refused', 'not-found'];
+
+/** @throws Problem if the resolve has an amount that it would not check. */
+export function requireOutsideForAmount(paidOutside: boolean, amount: number | undefined): void {
+  if (amount !== undefined && !paidOutside)
+    throw invalid('body/amount is valid only with "paidOutside": true.');
+}

@@ -11,7 +11,7 @@ export const RefundBody = Type.Object(
         maximum: LARGEST_AMOUNT,
         format: 'int64',
         description:
-          'Minor units. Default: all that has not been refunded. Required with `items`, and never null. 0 is valid only with `restock`.',
+          'Minor units. Default: all that has not been refunded, or with `replaces`, what that refund still owes. Required with `items`, and never null. 0 is valid only with `restock`.',
       }),
     ),
     reason: optionalText(
@@ -27,6 +27,13 @@ export const RefundBody = Type.Object(
       description:
         'The units to restock. Valid only with `restock` and `amount`. Default: all that are still out.',
     }),
+    replaces: optional(
+      Type.String({
+        pattern: '^REF-[0-9a-f]{32}$',
+        description:
+          'The ID of the failed refund that this one pays. Without it, that refund stays owed until an operator decides.',
+      }),
+    ),
     who: Who,
   },
   { ...closed, examples: [{ amount: 1_000, reason: 'arrived late' }] },

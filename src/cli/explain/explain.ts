@@ -55,6 +55,8 @@ function rowJson({
   waitMs,
   // oxlint-disable-next-line no-unused-vars -- it is not stored
   failedRefunds,
+  // oxlint-disable-next-line no-unused-vars -- it belongs to the database
+  accountSince,
   ...rest
 }: OrderRow): object {
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = money;

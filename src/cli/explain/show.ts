@@ -208,7 +208,7 @@ function refundLines(
   const shown = facts.refunds.find(({ refundId }) => refundId === refund.id);
   const adviceOf = ({ name }: StepRecord): string | undefined => {
     const step = shown?.steps.find((one) => one.name === name);
-    return shown && step && refundAdvice(step, shown, facts);
+    return shown && step && refundAdvice(step, shown);
   };
   const { amountMinor, currency } = refund.input;
   const status = paintedRefundStatus(terminal, {

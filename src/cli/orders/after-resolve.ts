@@ -1,7 +1,7 @@
 /** Tells the operator of a resolve what to do, as the console does. */
-import { WAIT } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import { pause } from '../../client/timing.ts';
+import { WAIT } from '../../domain/account/index.ts';
 import { CommandFailure } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
 import { ask } from './shop.ts';

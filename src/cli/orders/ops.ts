@@ -57,7 +57,9 @@ export async function retryOrResolve(
     terminal.out(`${orderId}: the resolve of the ${step} compensation is stored.`);
     await printInstruction(api, orderId, (facts) => {
       const resolved = facts.order.steps.find(({ name }) => name === step);
-      return (resolved && compensationInstruction(resolved, facts)) ?? moneyAdvice(facts.order)[0];
+      return (
+        (resolved && compensationInstruction(resolved, facts.order)) ?? moneyAdvice(facts.order)[0]
+      );
     });
   }
   return EXIT.done;

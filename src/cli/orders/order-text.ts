@@ -17,7 +17,7 @@ import {
   stateOf,
   STATUS_WORDS,
 } from '../../client/order.ts';
-import { knownRefunded, moneyStatement } from '../../domain/account/index.ts';
+import { moneyStatement } from '../../domain/account/index.ts';
 import type { NextAction } from '../../domain/payment.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
 import { waitingStepOf } from '../../orders/steps.ts';
@@ -53,7 +53,7 @@ export function orderLines(
 ): readonly string[] {
   const reason = order.reason === null ? '' : `, ${plain(order.reason)}`;
   const sections = [
-    table(factsOf(order, refunds)),
+    table(factsOf(order)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
@@ -70,11 +70,8 @@ export function orderLines(
   ];
 }
 
-function factsOf(
-  order: OrderDocument,
-  refunds: readonly RefundDocument[],
-): readonly (readonly string[])[] {
-  const refunded = knownRefunded(order, refunds);
+function factsOf(order: OrderDocument): readonly (readonly string[])[] {
+  const refunded = order.amountRefunded - (order.amountByOperator ?? 0);
   const { currency, failure, metadata, cancelRequest, dispute } = order;
   const canceller = cancelRequest?.who ?? cancelRequest?.operator;
   const by = canceller === undefined ? '' : ` by ${actorOf({ ...cancelRequest, who: canceller })}`;
@@ -150,7 +147,7 @@ export const workflowErrorLines = (error: string | undefined): readonly string[]
 /** What an operator must know about a step's compensation, if anything. */
 export function compensationAdvice(step: StepDocument, facts: OrderFacts): string | undefined {
   if (step.compensationState !== 'stuck' || hasResolve(step) || step.hold)
-    return compensationInstruction(step, facts);
+    return compensationInstruction(step, facts.order);
   return partialPaymentAdvice(step, facts.order) ?? whyStuck(step.name, step.compensationLastError);
 }
 

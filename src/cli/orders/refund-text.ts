@@ -2,8 +2,6 @@ import { whyStuck } from '../../client/advice.ts';
 import { hasResolve, refundInstruction } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import { actionOf, actorOf, money } from '../../client/order.ts';
-import { isLeftToOperator } from '../../domain/account/index.ts';
-import type { RefundState } from '../../domain/account/index.ts';
 import { unitsInWords } from '../../domain/items.ts';
 import type { RefundDocument, StepDocument } from '../../orders/documents.ts';
 import { shellWord } from '../../util/shell-word.ts';
@@ -14,10 +12,11 @@ const COLOURS = { pending: 'cyan', succeeded: 'green', failed: 'red' } as const;
 
 export function paintedRefundStatus(
   { paint }: Terminal,
-  refund: RefundState & Pick<RefundDocument, 'needsAttention'>,
+  refund: Pick<RefundDocument, 'status' | 'needsAttention' | 'debt'>,
 ): string {
   if (refund.needsAttention) return paint('red', 'needs an operator');
-  if (isLeftToOperator(refund)) return paint('yellow', 'left to an operator');
+  if (refund.status !== 'failed' && refund.debt?.next.do === 'taken-on')
+    return paint('yellow', 'left to an operator');
   return paint(COLOURS[refund.status], refund.status);
 }
 
@@ -42,11 +41,11 @@ export function refundLines(
   );
   return refunds.flatMap((refund, index) => [
     heads[index] ?? '',
-    ...detailsOf(refund, facts).map((line) => `  ${plain(line)}`),
+    ...detailsOf(refund).map((line) => `  ${plain(line)}`),
   ]);
 }
 
-function detailsOf(refund: RefundDocument, facts: OrderFacts | undefined): string[] {
+function detailsOf(refund: RefundDocument): string[] {
   const { origin, reason, pendingReason, warning, failureCode, who, operator } = refund;
   const { items, steps } = refund;
   const actor = who ?? operator;
@@ -58,18 +57,14 @@ function detailsOf(refund: RefundDocument, facts: OrderFacts | undefined): strin
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
     items.length > 0 && `items: ${unitsInWords(items)}`,
     failureCode && `failure code: ${failureCode}`,
-    ...steps.flatMap((step) => stepDetailsOf(step, refund, facts)),
+    ...steps.flatMap((step) => stepDetailsOf(step, refund)),
     steps.length === 0 && warning,
   ].filter((line): line is string => Boolean(line));
 }
 
-function stepDetailsOf(
-  step: StepDocument,
-  refund: RefundDocument,
-  facts: OrderFacts | undefined,
-): (string | undefined)[] {
+function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | undefined)[] {
   const { name, state, lastError, interventions = [], hold } = step;
-  const advice = refundAdvice(step, refund, facts);
+  const advice = refundAdvice(step, refund);
   const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
   return [
     isNotable ? `${name}: ${state}` : undefined,
@@ -84,13 +79,9 @@ const holdLine = (hold: NonNullable<StepDocument['hold']>): string =>
   `held by a resolve at ${hold.at} by ${actorOf(hold)}: ${hold.why}`;
 
 /** What an operator must know about a step of a refund, if anything. */
-export function refundAdvice(
-  step: StepDocument,
-  refund: RefundDocument,
-  facts: Partial<OrderFacts> = {},
-): string | undefined {
+export function refundAdvice(step: StepDocument, refund: RefundDocument): string | undefined {
   return (
-    refundInstruction(step, refund, facts) ??
+    refundInstruction(step, refund) ??
     (step.name === 'refund' ? refund.warning : undefined) ??
     (step.state === 'stuck' ? whyStuck(step.name, step.lastError) : undefined)
   );

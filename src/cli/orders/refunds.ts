@@ -177,7 +177,7 @@ export async function settleRefund(
   await printInstruction(api, orderId, (facts) => {
     const refund = facts.refunds.find((one) => one.refundId === refundId);
     const resolved = refund && lastResolved(refund);
-    return resolved && refundInstruction(resolved, refund, facts);
+    return resolved && refundInstruction(resolved, refund);
   });
   return EXIT.done;
 }

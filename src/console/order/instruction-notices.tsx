@@ -19,7 +19,7 @@ export function InstructionNotices(facts: OrderFacts) {
           key={step.key}
           title={compensationTitle(step, facts)}
           step={step}
-          instruction={compensationInstruction(step, facts)}
+          instruction={compensationInstruction(step, order)}
         />
       ))}
       {refunds.flatMap((refund) =>
@@ -28,7 +28,7 @@ export function InstructionNotices(facts: OrderFacts) {
             key={step.key}
             title={refundStepTitle(refund, step)}
             step={step}
-            instruction={refundInstruction(step, refund, facts)}
+            instruction={refundInstruction(step, refund)}
           />
         )),
       )}

@@ -11,11 +11,11 @@ export function moneyOwed(facts: OrderFacts): readonly string[] {
   const instructions = [
     ...order.steps
       .filter(({ name }) => name === 'payment')
-      .flatMap((step) => compensationInstruction(step, facts) ?? []),
+      .flatMap((step) => compensationInstruction(step, order) ?? []),
     ...refunds.flatMap((refund) =>
       refund.steps
         .filter(({ name }) => name === 'refund')
-        .flatMap((step) => refundInstruction(step, refund, facts) ?? []),
+        .flatMap((step) => refundInstruction(step, refund) ?? []),
     ),
   ];
   return [

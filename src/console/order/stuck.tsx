@@ -5,7 +5,7 @@ import {
   stoppedAdvice,
   whyStuck,
 } from '../../client/advice.ts';
-import { compensationDue, hasResolve } from '../../client/instructions.ts';
+import { debtOfPayment, hasResolve } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import { paymentWarning } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
@@ -42,7 +42,7 @@ export interface Stuck {
 
 export function compensationTitle(step: StepDocument, facts: OrderFacts): string {
   const name = compensationName(facts.order, step);
-  const due = step.name === 'payment' ? compensationDue(step, facts) : 0;
+  const due = step.name === 'payment' ? (debtOfPayment(facts.order)?.left ?? 0) : 0;
   return due > 0 ? `${name} of ${formatMoney(due, facts.order.currency)}` : name;
 }
 

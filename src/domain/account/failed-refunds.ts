@@ -1,6 +1,16 @@
 /** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
 import { rulesOutRefunds } from '../dispute.ts';
-import { dashboardRefundsFor, isLive, refundUnder, totalOf } from './money-facts.ts';
+import { partsOfDues } from './held-resolves.ts';
+import { decidedPartOf } from './money-actions.ts';
+import type { Part } from './money-actions.ts';
+import {
+  dashboardRefundsFor,
+  isLive,
+  predatesAccount,
+  refundUnder,
+  seenAtMs,
+  totalOf,
+} from './money-facts.ts';
 import type { OrderFacts, OwnRefund, PaymentRecord, SettledRefund } from './money-facts.ts';
 import type { Money, OtherRefund } from './order-money.ts';
 
@@ -8,10 +18,15 @@ export type AnyRefund = OwnRefund | OtherRefund;
 
 export interface FailedRefund {
   readonly refund: AnyRefund;
+  /** The ID that clients see. */
+  readonly refundId: string;
   /** What has not reached the customer, and nothing has replaced. */
   readonly amountOwed: number;
-  /** The later refunds that have replaced a part of it or all, oldest first. */
-  readonly replacedBy: readonly AnyRefund[];
+  /** The later refunds that have taken over a part of it or all. */
+  readonly replacedBy: readonly Part[];
+  readonly isWithdrawn: boolean;
+  /** The later refunds of which nobody has said whether they are this money, each with what it could still pay. */
+  readonly questions: readonly Part[];
 }
 
 /** A refund with its times. */
@@ -28,21 +43,22 @@ interface Failure {
   readonly knownMs: number;
   /** What the customer then lacked. */
   readonly amount: number;
-  /** The IDs of refunds that replace it although they came before the failure. */
+  /** The IDs of refunds that may be its money although they came before the failure. */
   readonly rivals?: readonly string[];
 }
 
-interface Debt extends FailedRefund {
+interface Owed extends Attempt {
+  readonly refundId: string;
   readonly failure: Failure;
   amountOwed: number;
-  readonly replacedBy: AnyRefund[];
+  readonly replacedBy: Part[];
 }
 
 /**
- * The refunds that are requested after a failure replace it by their sum, the oldest failure first. A replacement that
- * fails too owes that money in its turn.
+ * A failed refund stays owed until someone says what has paid it. $10 fails, and $15 is refunded later: the $10 is owed,
+ * and the $15 is a question. With `replaces`, the new refund takes over the debt, and owes it if it fails in its turn.
  *
- * @param refundIdOf gives the ID under which an operator pays a refund outside the provider.
+ * @param refundIdOf gives the ID that clients see.
  */
 export function failedRefundsOf(
   order: OrderFacts,
@@ -52,48 +68,122 @@ export function failedRefundsOf(
   refundIdOf: (refund: AnyRefund) => string,
 ): readonly FailedRefund[] {
   if ([...own, ...money.others].every(isLive)) return [];
-  const events = [
-    ...own.map((one) => ofOwn(one, record, money)),
-    ...money.others.filter(({ partOf }) => !partOf).map((one) => ofOther(one, own, record)),
-    ...(order.settledRefunds ?? []).map((settled) => ({ settled, atMs: Date.parse(settled.at) })),
+  // A withdrawn call was never owed, so it replaces nothing either.
+  const requested = own.filter(({ isWithdrawn }) => !isWithdrawn);
+  const attempts = [
+    ...requested.map((one) => ofOwn(one, record, money)),
+    ...money.others
+      .filter(({ partOf }) => !partOf)
+      .map((one) => ofOther(one, order, requested, record, money)),
   ].sort((one, other) => one.atMs - other.atMs);
+  const debts = attempts.flatMap(({ failure, ...attempt }): Owed | [] => {
+    if (failure === undefined) return [];
+    const refundId = refundIdOf(attempt.refund);
+    return { ...attempt, refundId, failure, amountOwed: failure.amount, replacedBy: [] };
+  });
+  const isOld = ({ refund, knownMs }: Attempt): boolean =>
+    predatesAccount(order, knownMs) && !replacedIdOf(refund);
+  const isOldSettlement = ({ at }: SettledRefund): boolean =>
+    predatesAccount(order, Date.parse(at));
+  const settled = order.settledRefunds ?? [];
+  replaceBySum(debts, attempts.filter(isOld), settled.filter(isOldSettlement));
 
-  const debts: Debt[] = [];
-  for (const event of events) {
-    if ('settled' in event) settle(event.settled, event.atMs);
-    else addAttempt(event);
+  const actionsOn = ({ refundId }: Owed) =>
+    (order.moneyActions ?? []).filter((one) => one.refundId === refundId);
+  const isWithdrawn = (debt: Owed): boolean =>
+    actionsOn(debt).some(({ action }) => action === 'withdraw');
+  for (const debt of debts) {
+    const named = [
+      ...requested.filter(({ replaces }) => replaces === debt.refundId),
+      ...actionsOn(debt)
+        .flatMap(({ paidBy = [] }) => paidBy)
+        .filter(({ id }) => !own.some((one) => one.id === id && one.isWithdrawn)),
+    ];
+    for (const part of named) replace([debt], part);
+    const outside = settled.filter(
+      (one) => one.refundId === debt.refundId && !isOldSettlement(one),
+    );
+    repay([debt], isWithdrawn(debt) ? Infinity : totalOf(outside));
   }
-  // A cancelled order shows its debt as `amountKept`.
+
+  // $10 of $45 has failed, and $40 is refunded: $5 is owed. A cancelled order shows its debt as `amountKept`.
   const isPayable = order.status === 'confirmed' && !rulesOutRefunds(money.dispute);
   const owed = debts.reduce((sum, { amountOwed }) => sum + amountOwed, 0);
   repay(debts, owed - (isPayable ? money.remainder : 0));
-  return debts;
 
-  function addAttempt({ refund, knownMs, failure }: Attempt): void {
-    const replaced = debts.filter(
-      (debt) => debt.failure.knownMs <= knownMs || debt.failure.rivals?.includes(refund.id),
-    );
-    for (const debt of repay(replaced, refund.amount)) debt.replacedBy.push(refund);
-    if (failure) debts.push({ refund, failure, amountOwed: failure.amount, replacedBy: [] });
-  }
+  const heldParts = partsOfDues(money.dues);
+  const unnamed = attempts
+    .filter((one) => !isOld(one) && !replacedIdOf(one.refund))
+    .map((one) => ({
+      ...one,
+      unheld: one.refund.amount - totalOf(heldParts.filter(({ id }) => id === one.refund.id)),
+    }))
+    .filter(({ unheld }) => unheld > 0);
+  return debts.map((debt) => {
+    const answered = actionsOn(debt).flatMap(({ paidBy = [], inAdditionTo = [] }) => [
+      ...paidBy.map(({ id }) => id),
+      ...inAdditionTo,
+    ]);
+    const questions = unnamed
+      .filter((one) => follows(one, debt) && !answered.includes(one.refund.id))
+      .map(({ refund: { id }, unheld }) => ({
+        id,
+        amount: Math.max(0, unheld - decidedPartOf(order.moneyActions, id)),
+      }));
+    const { refund, refundId, amountOwed, replacedBy } = debt;
+    return { refund, refundId, amountOwed, replacedBy, isWithdrawn: isWithdrawn(debt), questions };
+  });
+}
 
-  /** If the refund was replaced, the payment stands for the replacement that has failed since. */
-  function settle({ refundId, amount }: SettledRefund, atMs: number): void {
-    const named = debts.filter(({ refund }) => refundIdOf(refund) === refundId);
-    repay([...named, ...debts.filter(({ failure }) => failure.knownMs <= atMs)], amount);
+const replacedIdOf = (refund: AnyRefund): string | undefined =>
+  'key' in refund ? refund.replaces : undefined;
+
+/** Whether a refund may have been meant to replace a failed one. Of two that have failed, only the newer can. */
+function follows({ refund, atMs, knownMs, failure }: Attempt, debt: Owed): boolean {
+  if (refund === debt.refund || (failure && atMs <= debt.atMs)) return false;
+  return debt.failure.knownMs <= knownMs || debt.failure.rivals?.includes(refund.id) === true;
+}
+
+/**
+ * Stored refunds from before `accountSince` name no debt, and keep the count that they had: they replace the earlier
+ * failures by their sum, the oldest first. After failures of $5 and $7, a refund of $6 leaves $6 of the $7 owed.
+ */
+function replaceBySum(
+  debts: readonly Owed[],
+  attempts: readonly Attempt[],
+  settled: readonly SettledRefund[],
+): void {
+  const events = [...attempts, ...settled.map((one) => ({ ...one, atMs: Date.parse(one.at) }))];
+  for (const event of events.sort((one, other) => one.atMs - other.atMs)) {
+    const earlier = debts.filter(({ atMs }) => atMs <= event.atMs);
+    if ('refund' in event) {
+      replace(
+        earlier.filter((debt) => follows(event, debt)),
+        event.refund,
+      );
+      continue;
+    }
+    // If the $10 that it names was replaced, it stands for the replacement that has failed since.
+    const named = earlier.filter(({ refundId }) => refundId === event.refundId);
+    const failed = earlier.filter(({ failure }) => failure.knownMs <= event.atMs);
+    repay([...named, ...failed], event.amount);
   }
 }
 
-/** Takes an amount off the debts, in their order. @returns those that it has lowered. */
-function repay(debts: readonly Debt[], amount: number): Debt[] {
-  const lowered: Debt[] = [];
+function replace(debts: readonly Owed[], { id, amount }: Part): void {
+  for (const [debt, part] of repay(debts, amount)) debt.replacedBy.push({ id, amount: part });
+}
+
+/** Takes an amount off the debts, in their order. @returns those that it has lowered, and by how much. */
+function repay(debts: readonly Owed[], amount: number): Map<Owed, number> {
+  const lowered = new Map<Owed, number>();
   let rest = amount;
   for (const debt of debts) {
     const part = Math.min(rest, debt.amountOwed);
     if (part <= 0) continue;
     debt.amountOwed -= part;
     rest -= part;
-    lowered.push(debt);
+    lowered.set(debt, part);
   }
   return lowered;
 }
@@ -112,7 +202,7 @@ function ofOwn(
   const seenMs = reported && seenAtMs(record, `${reported.id}:failed`);
   const paid = totalOf(others.filter((one) => one.partOf === refund.id && isLive(one)));
   const knownMs = seenMs ?? refund.failedAt?.getTime() ?? createdMs;
-  // The provider rejects a refund whose money a dashboard refund has just taken.
+  // The provider rejects a refund of $20 of $30 if a dashboard refund has just taken $20.
   const rivals = refund.state === 'refused' ? dashboardRefundsFor(refund, record) : [];
   const failure = {
     knownMs,
@@ -124,20 +214,29 @@ function ofOwn(
 
 function ofOther(
   refund: OtherRefund,
+  order: OrderFacts,
   own: readonly OwnRefund[],
   record: PaymentRecord | null,
+  { covers }: Money,
 ): Attempt {
   const createdMs = Date.parse(refund.createdAt);
   const attempt = { refund, atMs: createdMs, knownMs: seenAtMs(record, refund.id) ?? createdMs };
   if (isLive(refund)) return attempt;
-  // Someone may have made it in place of these, which still stand for their money.
+  const knownMs = seenAtMs(record, `${refund.id}:failed`) ?? createdMs;
+  // Of a failed $7, a resolve has taken $4. That resolve owes the $4 again, and `refund` is only the other $3.
+  const hasPart = ({ id }: OwnRefund): boolean =>
+    !predatesAccount(order, knownMs) &&
+    covers.refunds.get(id)?.parts?.some((part) => part.id === refund.id) === true;
+  // $10 is stuck, and a dashboard refund of $10 fails. The stuck one still stands for that money, so $10 is owed, not $20.
   const unsent = own.filter(
     (one) =>
       dashboardRefundsFor(one, record).some(({ id }) => id === refund.id) &&
-      unsentUntilMs(one, record) > createdMs,
+      unsentUntilMs(one, record) > createdMs &&
+      !hasPart(one),
   );
-  const knownMs = seenAtMs(record, `${refund.id}:failed`) ?? createdMs;
-  return { ...attempt, failure: { knownMs, amount: Math.max(0, refund.amount - totalOf(unsent)) } };
+  const decided = decidedPartOf(order.moneyActions, refund.id);
+  const amount = Math.max(decided, refund.amount - totalOf(unsent));
+  return { ...attempt, failure: { knownMs, amount } };
 }
 
 /** When an own refund reached the provider, was resolved or failed. Infinity if the order has seen none of that. */
@@ -147,9 +246,4 @@ function unsentUntilMs(
 ): number {
   const at = refundUnder(key, record?.view)?.createdAt ?? resolve?.at ?? failedAt;
   return at === undefined ? Infinity : new Date(at).getTime();
-}
-
-function seenAtMs(record: PaymentRecord | null, fact: string): number | undefined {
-  const at = record?.seenAt[fact];
-  return at === undefined ? undefined : Date.parse(at);
 }

@@ -1,11 +1,24 @@
 /** The rules of an order's money. Other folders import only this file. */
-export { failedRefundsOf } from './failed-refunds.ts';
+export { accountOf } from './account.ts';
+export type { Account } from './account.ts';
+export { DEBT_ACTIONS, DEBT_STATES } from './debt.ts';
+export type { Debt, DebtAction, DebtPayment, Next } from './debt.ts';
+export {
+  instructionOf,
+  laterRefundsWords,
+  overpaidWords,
+  resolverInstructionOf,
+  WAIT,
+  warningOf,
+} from './debt-words.ts';
 export type { AnyRefund, FailedRefund } from './failed-refunds.ts';
-export { dueOfCompensation, duesOfRefunds } from './held-resolves.ts';
+export { refundsThatStop, refundsToJoin, unusedIn } from './free-money.ts';
+export { dueOfCompensation, dueOfResolve, termsWith } from './held-resolves.ts';
 export type { Due } from './held-resolves.ts';
+export { MONEY_ACTIONS, OVERPAID_CAUSES } from './money-actions.ts';
+export type { MoneyAction, Overpayment, Part } from './money-actions.ts';
 export {
   amountCapturedOf,
-  dashboardRefundsLike,
   dashboardRefundsSince,
   disputeHistoryOf,
   factOfStatus,
@@ -14,8 +27,6 @@ export {
   isLive,
   paymentStepOf,
   providerRefundsOf,
-  refundsThatStop,
-  refundsToJoin,
   refundUnder,
   resolveOf,
   totalOf,
@@ -34,13 +45,11 @@ export {
   sagaMoneyStatement,
 } from './money-statement.ts';
 export type { OrderMoney } from './money-statement.ts';
-export { moneyOf } from './order-money.ts';
+export { outsideRefund } from './order-money.ts';
 export type { Money, OtherRefund } from './order-money.ts';
 export { readOf } from './outdated-view.ts';
 export { amountsOfView, netOf } from './provider-amounts.ts';
 export type { Amounts } from './provider-amounts.ts';
-export { amountLeftOf, isLeftToOperator, knownRefunded } from './refund-totals.ts';
-export type { RefundState } from './refund-totals.ts';
 export {
   balanceAt,
   coversOf,

@@ -1,6 +1,7 @@
 /** What is stored about an order's money. `moneyOf` derives the amounts. resolve-covers.ts has the terms. */
 import type { Intervention, SagaStatus, StepRecord } from '../../saga/model/index.ts';
 import { withKnownFacts } from './known-facts.ts';
+import type { MoneyAction } from './money-actions.ts';
 import type { Order } from '../order.ts';
 import type { PartialCapture } from '../partial-capture.ts';
 import type { OrderDispute, PaymentView, ReportedRefund } from '../payment-contract.ts';
@@ -14,6 +15,8 @@ export interface Settlement extends Intervention {
 /** An operator returns a failed refund's money outside the provider. */
 export interface SettledRefund extends Settlement {
   readonly refundId: string;
+  /** It pays less than the refund's amount, such as $4 of $10 after $6 was replaced. The refund stays failed. */
+  readonly isPart?: true;
 }
 
 /** A resolve that waits for the provider to show its money. Until then it keeps the call from being sent. */
@@ -22,6 +25,10 @@ export interface Hold extends Omit<Intervention, 'action' | 'terms'> {
   readonly amountDue?: number;
   readonly outcomeUnknown?: true;
   readonly paymentUnread?: true;
+  /** The dashboard refunds that its operator has declared to be other money. */
+  readonly inAdditionTo?: readonly string[];
+  /** The call is to be withdrawn. Such a hold waits for no money, and takes none. */
+  readonly withdraws?: true;
   /** Set once the resolve takes effect. The hold can then no longer be lifted. */
   readonly terms?: object;
 }
@@ -52,6 +59,20 @@ export interface OrderFacts {
   readonly steps: readonly StepRecord[] | null;
   readonly settledRefunds?: readonly SettledRefund[];
   readonly partialCapture?: PartialCapture | undefined;
+  /** The resolve that holds the payment's compensation. */
+  readonly hold?: Hold | undefined;
+  /** Oldest first. */
+  readonly moneyActions?: readonly MoneyAction[];
+  /** When the database got the rule that only a person links two payments. Earlier facts count as they did then. */
+  readonly accountSince?: Date | undefined;
+}
+
+export const predatesAccount = ({ accountSince }: OrderFacts, atMs: number): boolean =>
+  atMs < (accountSince?.getTime() ?? -Infinity);
+
+export function seenAtMs(record: PaymentRecord | null, fact: string): number | undefined {
+  const at = record?.seenAt[fact];
+  return at === undefined ? undefined : Date.parse(at);
 }
 
 /** A refund that was requested through the API. */
@@ -68,6 +89,14 @@ export interface OwnRefund {
   readonly hold?: Hold | undefined;
   /** The provider's ids of the dashboard refunds that an operator has declared to be other money. */
   readonly inAdditionTo?: readonly string[];
+  /** The ID of the failed refund whose debt it takes over. */
+  readonly replaces?: string | undefined;
+  /** The service has said that its call is pending. */
+  readonly isWaiting?: boolean;
+  /** An operator has withdrawn its call. */
+  readonly isWithdrawn?: boolean;
+  /** Its call was resolved or withdrawn, and may have taken effect all the same. */
+  readonly isInDoubt?: boolean;
   readonly createdAt: Date;
   readonly failedAt?: Date | undefined;
 }
@@ -113,7 +142,7 @@ export const hasCompensationEnded = (order: OrderFacts): boolean =>
   order.status === 'cancelled' ||
   ['done', 'resolved'].includes(paymentStepOf(order)?.compensationState ?? 'none');
 
-/** What staff have captured in place of the whole hold. A failed call reports that, or the view of an unconfirmed order. */
+/** What staff have captured in place of the whole authorization. A failed call reports that, or the view of an unconfirmed order. */
 export function amountCapturedOf(
   { input, status, partialCapture }: OrderFacts,
   record: PaymentRecord | null,
@@ -181,17 +210,6 @@ export const dashboardRefundsLike = (
   record: PaymentRecord | null,
 ): ReportedRefund[] =>
   dashboardRefundsFor(own, record).filter(({ amount }) => amount === own.amount);
-
-/** The live dashboard refunds that a resolve of an open own one could take. */
-export function refundsToJoin(own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] {
-  const sent = refundUnder(own.key, record?.view);
-  const isOpen = own.amount > 0 && isLive(own) && !isEnded(own);
-  return isOpen && !(sent && isLive(sent)) ? dashboardRefundsFor(own, record).filter(isLive) : [];
-}
-
-/** They also keep it from being sent. A repeat of a sent refund only asks for its state. */
-export const refundsThatStop = (own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] =>
-  refundUnder(own.key, record?.view) ? [] : refundsToJoin(own, record);
 
 export const refundUnder = (
   key: string,

@@ -11,7 +11,7 @@ export type CancelCause = (typeof CANCEL_CAUSES)[number];
  * A pending refund counts, because its money is on the way.
  *
  * @param counts selects the refunds. An order looks open but has others if its row comes from a backup.
- * @returns undefined while the shop holds any of the money.
+ * @returns undefined while the shop has any of the money.
  */
 export function whyMoneyIsGone(
   { amountCharged, providerRefunds, dispute }: PaymentView,

@@ -1,13 +1,21 @@
-import type { StepRecord } from '../../saga/model/index.ts';
+import type { SagaStatus, StepRecord } from '../../saga/model/index.ts';
 import { isAddedStep } from '../added-steps.ts';
 import { rulesOutRefunds } from '../dispute.ts';
+import type { Debt } from './debt.ts';
 import { totalOf } from './money-facts.ts';
 import { formatMoney } from '../money.ts';
 import type { Order } from '../order.ts';
 import type { OrderDispute } from '../payment-contract.ts';
-import { isStuck, refundTotals } from './refund-totals.ts';
-import type { Call, RefundedOrder, RefundMoney } from './refund-totals.ts';
+import type { RefundStatus } from '../refund.ts';
 import type { ReturnedRefund } from './returned-refunds.ts';
+
+type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
+
+interface RefundMoney {
+  readonly status: RefundStatus;
+  readonly amount: number;
+  readonly pendingReason?: string | null;
+}
 
 interface Step extends Call, Pick<StepRecord, 'compensationState'> {
   /** `refunded` or `voided`. Some stored orders do not have it. */
@@ -15,8 +23,14 @@ interface Step extends Call, Pick<StepRecord, 'compensationState'> {
 }
 
 /** The fields of an order document that say where its money is. */
-export interface OrderMoney extends RefundedOrder {
+export interface OrderMoney {
+  readonly status: SagaStatus;
   readonly amount: number;
+  readonly amountRefunded?: number;
+  readonly amountByOperator?: number;
+  readonly amountPending?: number;
+  readonly dispute?: OrderDispute | null;
+  readonly debts?: readonly Debt[];
   readonly amountKept?: number;
   readonly amountSettled?: number;
   readonly amountCaptured?: number | undefined;
@@ -33,7 +47,7 @@ const UNKNOWN = 'outcome unknown: check the provider';
 /**
  * Says where an order's money is, such as "Charged $45.00, refunded $10.00" or "Never charged".
  *
- * @param refunds the order's refunds. They say why money is pending, and whether its outcome is unknown.
+ * @param refunds the order's refunds. They say why money is pending.
  */
 export function moneyStatement(order: OrderMoney, refunds: readonly RefundMoney[] = []): string {
   const { status, dispute, currency, returnedRefunds = [] } = order;
@@ -66,7 +80,7 @@ export function paymentWarning(
     : undefined;
 }
 
-/** Says where the money is if staff have captured a part of the hold, and the order has seen none of it go back. */
+/** Says where the money is if staff have captured a part of the authorization, and the order has seen none of it go back. */
 function partialStatement(order: OrderMoney): string | undefined {
   const { steps, amount, amountCaptured, currency } = order;
   const state = steps.find(({ name }) => name === 'payment')?.compensationState;
@@ -97,7 +111,7 @@ function mirroredStatement(order: OrderMoney, refunds: readonly RefundMoney[]): 
   return [
     amountRefunded >= amount ? `Refunded ${money(amount)}` : `Charged ${money(amount)}`,
     ...(amountRefunded > 0 && amountRefunded < amount ? [`refunded ${money(amountRefunded)}`] : []),
-    ...openRefunds(amountPending, refunds, order.currency),
+    ...openRefunds(order, refunds),
     ...(amountSettled > 0 ? [`refund of ${money(amountSettled)} left to an operator`] : []),
     ...(amountKept > 0 ? [`${money(amountKept)} not returned: needs an operator`] : []),
     ...(isResolved ? ['compensation resolved by an operator'] : []),
@@ -109,11 +123,13 @@ function mirroredStatement(order: OrderMoney, refunds: readonly RefundMoney[]): 
 
 /** Describes `amountPending`. What the provider has accepted ends by itself, and a stuck call may not. */
 function openRefunds(
-  amountPending: number,
+  { amountPending = 0, debts = [], currency }: OrderMoney,
   refunds: readonly RefundMoney[],
-  currency: string,
 ): string[] {
-  const stuck = Math.min(amountPending, totalOf(refunds.filter(isStuck)));
+  const unsent = debts
+    .filter(({ refundId, state }) => refundId && (state === 'stuck' || state === 'held'))
+    .reduce((sum, { left }) => sum + left, 0);
+  const stuck = Math.min(amountPending, unsent);
   const pending = amountPending - stuck;
   return [
     ...(pending > 0
@@ -199,13 +215,13 @@ export function compensationOutcomeOf({ details }: StepRecord): string | undefin
   return typeof outcome === 'string' ? outcome.replace(/^already-/, '') : undefined;
 }
 
-/** Whether the payment is a hold that no capture can have turned into a charge. */
+/** Whether the payment is an authorization that no capture can have turned into a charge. */
 export const isOnlyAuthorized = (steps: readonly Call[]): boolean =>
   steps.some(
     ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
   );
 
-/** Whether the payment is only a hold, so that its compensation releases it and refunds nothing. */
+/** Whether the payment is only an authorization, so that its compensation releases it and refunds nothing. */
 export function isAuthorization(steps: readonly Step[]): boolean {
   const capture = steps.find(({ name }) => name === 'capture');
   const outcome = steps.find(({ name }) => name === 'payment')?.compensationOutcome;
@@ -217,12 +233,18 @@ export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(ste
 
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
-  const { refunded, pending, byOperator, inDoubt } = refundTotals(order, refunds);
+  const { amountRefunded = 0, amountByOperator = 0, debts = [] } = order;
+  const refunded = amountRefunded - amountByOperator;
+  const doubtful = debts.flatMap(({ state, next }) =>
+    state === 'closed' && 'amount' in next && next.doubt === 'call' ? next : [],
+  );
+  const inDoubt = Math.min(amountByOperator, totalOf(doubtful));
+  const byOperator = amountByOperator - inDoubt;
   if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
   return [
     `Charged ${money(order.amount)}`,
     ...(refunded > 0 ? [`refunded ${money(refunded)}`] : []),
-    ...openRefunds(pending, refunds, order.currency),
+    ...openRefunds(order, refunds),
     ...(byOperator > 0 ? [`refund of ${money(byOperator)} left to an operator`] : []),
     ...(inDoubt > 0 ? [`refund of ${money(inDoubt)} with ${UNKNOWN}`] : []),
   ].join(', ');

@@ -1,8 +1,10 @@
 /**
- * Where an order's money is. Documents, the refund rules, events and `explain` all take it from `moneyOf`.
+ * Where an order's money is.
  * resolve-covers.ts defines the terms.
  */
 import { amountDisputed } from '../dispute.ts';
+import { duesOfRefunds, partsOfDues } from './held-resolves.ts';
+import type { Due } from './held-resolves.ts';
 import {
   amountCapturedOf,
   isEnded,
@@ -36,7 +38,7 @@ export interface Money {
   readonly amountPending: number;
   /** What an operator has settled by other means for an order that is not confirmed. */
   readonly amountSettled: number;
-  /** What the provider holds of a cancelled order, although nobody is returning it. */
+  /** What the provider still has of a cancelled order, although nobody is returning it. */
   readonly amountKept: number;
   /** What can still be refunded, unless a dispute rules it out. */
   readonly remainder: number;
@@ -48,6 +50,8 @@ export interface Money {
   /** The provider's other refunds, the compensation's included. */
   readonly others: readonly OtherRefund[];
   readonly covers: Covers;
+  /** What is due of each held refund, by its id. */
+  readonly dues: ReadonlyMap<string, Due>;
 }
 
 /** @param record null if the payment was never read. The order's own steps then say everything that is known. */
@@ -66,11 +70,10 @@ export function moneyOf(
     sharesOfRefund(one, covers.refunds.get(one.id), matched.get(one.id));
   const totalIn = (share: Share): number =>
     live.reduce((sum, one) => sum + (sharesOf(one)[share] ?? 0), 0);
-  const [ownPaid, ownPending, byOperator] = [
-    totalIn('paid'),
-    totalIn('pending'),
-    totalIn('by operator'),
-  ];
+  const [ownPaid, byOperator] = [totalIn('paid'), totalIn('by operator')];
+  // A dashboard refund of $4 counts by itself while it pays a hold of $10, so only $6 of that hold is pending.
+  const dues = duesOfRefunds(order, refunds, record);
+  const ownPending = totalIn('pending') - totalOf(partsOfDues(dues));
   // The provider may pay a refund although its call was rejected, or an operator has taken it over.
   const isGivenUp = (one: OwnRefund): boolean =>
     one.state === 'refused' ||
@@ -92,7 +95,7 @@ export function moneyOf(
   const othersPaid =
     paidAnyway + totalOf(others.filter(({ status }) => status === 'succeeded')) - outside;
   const othersPending = totalOf(others.filter(({ status }) => status === 'pending'));
-  const facts = { dispute, matched, others, covers };
+  const facts = { dispute, matched, others, covers, dues };
 
   if (order.status === 'confirmed') {
     const amountRefunded = Math.min(amountMinor, ownPaid + byOperator + settled + othersPaid);
@@ -107,8 +110,8 @@ export function moneyOf(
   if (isRefundedSince(order, record))
     return { ...NOTHING, ...facts, amountRefunded: amountCapturedOf(order, record) ?? amountMinor };
 
-  const held = (record?.view.amountCharged ?? 0) - othersPaid - othersPending;
-  const due = record?.followsCompensation ? dueOf(order, record, held, facts) : 0;
+  const balance = (record?.view.amountCharged ?? 0) - othersPaid - othersPending;
+  const due = record?.followsCompensation ? dueOf(order, record, balance, facts) : 0;
   const owed = Math.max(0, due - settled - amountDisputed(dispute));
   const amountKept = order.status === 'cancelled' ? Math.max(0, owed - totalOf(live)) : 0;
   return {
@@ -166,19 +169,22 @@ function releasedBy(
   { isReleased, parts = [], byOperator, resolve }: Cover,
 ): OtherRefund[] {
   if (!isReleased) return [];
-  const outside: OtherRefund = {
-    id: 'outside',
-    refundKey: null,
-    isCompensation: false,
-    isOutside: true,
-    amount: byOperator,
-    status: 'succeeded',
-    pendingReason: null,
-    failureCode: null,
-    createdAt: resolve?.at ?? '',
-  };
-  return [...parts, outside].filter(({ amount }) => amount > 0).map((one) => ({ ...one, partOf }));
+  return [...parts, outsideRefund(byOperator, resolve?.at ?? '')]
+    .filter(({ amount }) => amount > 0)
+    .map((one) => ({ ...one, partOf }));
 }
+
+export const outsideRefund = (amount: number, createdAt: string): OtherRefund => ({
+  id: 'outside',
+  refundKey: null,
+  isCompensation: false,
+  isOutside: true,
+  amount,
+  status: 'succeeded',
+  pendingReason: null,
+  failureCode: null,
+  createdAt,
+});
 
 /** Whether the compensation has refunded the payment since the view was read. */
 const isRefundedSince = (order: OrderFacts, record: PaymentRecord | null): boolean =>
@@ -209,17 +215,17 @@ function sharesOfRefund(
     : { pending: amount };
 }
 
-/** How much of the money that the provider holds is not covered by a resolve of the compensation. */
+/** How much of the provider's balance is not covered by a resolve of the compensation. */
 function dueOf(
   order: OrderFacts,
   record: PaymentRecord,
-  held: number,
+  balance: number,
   { covers: { compensation }, others }: Pick<Money, 'covers' | 'others'>,
 ): number {
-  if (compensation === undefined) return held;
+  if (compensation === undefined) return balance;
   return termsOf(compensation.resolve)
-    ? held - compensation.byOperator
-    : Math.min(held, leftByOlderResolve(order, record, others));
+    ? balance - compensation.byOperator
+    : Math.min(balance, leftByOlderResolve(order, record, others));
 }
 
 /** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
@@ -232,7 +238,7 @@ function wasRefunded(order: OrderFacts): boolean {
 }
 
 /**
- * The most that a resolve without terms leaves owed. It covers what the provider held at the time. So it covers
+ * The most that a resolve without terms leaves owed. It covers the provider's balance at the time. So it covers
  * neither a payment that arrives later, nor a refund that had succeeded and fails later.
  */
 function leftByOlderResolve(

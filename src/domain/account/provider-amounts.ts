@@ -2,7 +2,7 @@ import { amountDisputed } from '../dispute.ts';
 import { totalOf } from './money-facts.ts';
 import type { PaymentView } from '../payment-contract.ts';
 
-/** What the provider holds of one payment, in minor units. */
+/** What the provider shows of one payment, in minor units. */
 export interface Amounts {
   readonly charged: number;
   /** The refunds that have succeeded. */

@@ -174,7 +174,7 @@ export function coversOf(
   }
 }
 
-/** What the provider held of a compensated payment at a resolve, without the money that was pending or disputed. */
+/** The provider's balance of a payment at a resolve, without the money that was pending or disputed. */
 export function balanceAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): number {
   const isCharged = isKnownCharged(order.steps ?? []) || (view === null && paidOutside);
   const charged = view?.amountCharged || (isCharged ? order.input.amountMinor : 0);

@@ -16,6 +16,8 @@ export interface ResolveTerms {
   readonly followsCall?: true;
   /** What has paid a refund whose resolve was held. */
   readonly paidBy?: PaidBy;
+  /** The dashboard refunds that the operator has declared to be other money. */
+  readonly inAdditionTo?: readonly string[];
 }
 
 export interface PaidBy {

@@ -10,7 +10,7 @@ import { termsOf } from './resolve-terms.ts';
 import { resolvedOf } from './resolved.ts';
 import type { DatedOrder, Resolved } from './resolved.ts';
 
-/** @param withoutView what the provider holds, if `record` is null. By default, only the order's own calls have refunded. */
+/** @param withoutView what the provider shows, if `record` is null. By default, only the order's own calls have refunded. */
 export function unpaidResolvesOf(
   order: DatedOrder,
   own: readonly OwnRefund[],

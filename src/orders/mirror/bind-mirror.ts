@@ -13,6 +13,8 @@ import { createCommitCheck } from './commit-check.ts';
 import type { CommitCheck } from './commit-check.ts';
 import { createHeldResolves } from './held-resolves.ts';
 import type { HeldResolves } from './held-resolves.ts';
+import { createMoneyDecisions } from './money-decisions.ts';
+import type { MoneyDecisions } from './money-decisions.ts';
 import { createPaymentMirror } from './payment-mirror.ts';
 import type { PaymentMirror } from './payment-mirror.ts';
 import { createPaymentUpdates } from './payment-updates.ts';
@@ -31,6 +33,7 @@ export interface BoundMirror {
   readonly mirror: PaymentMirror;
   readonly updates: PaymentUpdates;
   readonly holds: HeldResolves;
+  readonly decisions: MoneyDecisions;
   readonly guard: CallGuard;
   /** The check before a commit, which needs the capability `changes`. */
   readonly checkCommit: CommitCheck | undefined;
@@ -43,7 +46,8 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
   const { config, logger, pool, namespace, orders, refunds } = dependencies;
   const { payment, temporalUiUrl, reconcileIntervalSeconds } = config;
   const hasChanges = config.payments.capabilities.includes('changes');
-  const mirror = createPaymentMirror(pool, limitsOf(config), { namespace, temporalUiUrl }, logger);
+  const ui = { namespace, temporalUiUrl };
+  const mirror = createPaymentMirror(pool, limitsOf(config), ui, logger);
   const refundStore = createRefundStore(pool);
   const calls = createHeldCallStore(pool, hasChanges);
   const { store } = mirror;
@@ -71,6 +75,7 @@ export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
     mirror,
     updates,
     holds,
+    decisions: createMoneyDecisions(mirror, refundStore, ui, logger),
     guard: createCallGuard(store, calls, hasChanges ? updates : undefined),
     checkCommit: hasChanges ? createCommitCheck(payment, orders, mirror, logger) : undefined,
     follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),

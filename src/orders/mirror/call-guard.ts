@@ -8,6 +8,7 @@ import {
   isOnlyAuthorized,
   refundsThatStop,
   refundUnder,
+  unusedIn,
 } from '../../domain/account/index.ts';
 import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
 import { reasonOf } from '../../util/reason-of.ts';
@@ -79,7 +80,7 @@ export function createCallGuard(
   };
 
   async function checkDuplicates(
-    { order, now }: MirrorState,
+    { order, refunds, now }: MirrorState,
     refund: RefundRow,
     attempt: RefundAttempt,
   ): Promise<Stop | undefined> {
@@ -93,9 +94,11 @@ export function createCallGuard(
       const message = `Not sent yet, because the payment cannot be read: ${reasonOf(cause)}`;
       return { type: FAILURES.stepUnknown, message, isRetryable: true, isAttempt: true };
     }
-    const stoppedBy = refundsThatStop(toOwnRefund(refund), payment);
+    const unused = unusedIn(order, refunds.map(toOwnRefund), payment);
+    const stoppedBy = refundsThatStop(toOwnRefund(refund), payment, unused);
     if (stoppedBy.length === 0) return undefined;
-    return { type: FAILURES.possibleDuplicate, message: whyNotSent(refund, stoppedBy) };
+    const message = whyNotSent(stoppedBy, refund.input.currency);
+    return { type: FAILURES.possibleDuplicate, message };
   }
 
   async function mayMoveMoney(stored: OrderRow): Promise<boolean> {

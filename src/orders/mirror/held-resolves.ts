@@ -3,25 +3,28 @@
  *
  * A resolve takes effect in two steps. Its terms are stored with its hold under the order's lock, so that no other resolve
  * counts the same money. Then the saga takes the resolve, and the hold is removed. Each review repeats that second step.
+ * A resolve that is paid outside has its terms from the start. A withdrawal waits until the call is known not to have paid.
  */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import {
   dueOfCompensation,
-  duesOfRefunds,
-  paymentStepOf,
-  resolveOf,
+  dueOfResolve,
   termsFor,
+  termsWith,
 } from '../../domain/account/index.ts';
-import type { Due, Hold, ResolveTerms } from '../../domain/account/index.ts';
+import type { Debt, Due, Hold } from '../../domain/account/index.ts';
+import { succeedsInTime } from '../../saga/internal/temporal.ts';
 import { inTransaction } from '../../saga/postgres/index.ts';
 import type { Orders } from '../bind-orders.ts';
 import type { Refunds } from '../bind-refunds.ts';
-import { stepOfCall } from '../store/held-calls.ts';
+import { refundIdOfCall, stepOfCall } from '../store/held-calls.ts';
 import type { HeldCall, HeldCallStore, MoneyCall } from '../store/held-calls.ts';
+import { addMoneyAction } from '../store/money-actions.ts';
 import type { OrderRow } from '../store/order-rows.ts';
 import type { PaymentStore } from '../store/payments.ts';
-import { toOwnRefund } from '../store/refund-rows.ts';
+import { toOwnRefund, withdrawnResult } from '../store/refund-rows.ts';
+import type { RefundRow } from '../store/refund-rows.ts';
 import type { RefundStore } from '../store/refunds.ts';
 
 interface HeldResolveDependencies {
@@ -39,12 +42,21 @@ export type Resolver = Pick<Hold, 'who' | 'operator' | 'why'>;
 /** How a read of the payment has ended. After `never`, the provider cannot show the money, and the operator's word counts. */
 export type ReadResult = 'fresh' | 'failed' | 'never';
 
-/** A hold as it is under the order's lock. */
-interface Locked {
-  readonly hold: Hold;
-  /** Undefined if the call is no longer stuck or has a resolve. */
-  readonly due: Due | undefined;
+/** A call as it is under its order's lock. */
+export interface LockedCall {
+  readonly order: OrderRow;
+  readonly hold: Hold | undefined;
+  /** Undefined unless the call is stuck, and no resolve of it has taken effect. */
+  readonly debt: Debt | undefined;
+  /** What a resolve would leave to pay. Undefined if `debt` is. */
+  readonly dueOf: (isStale: boolean, inAdditionTo?: readonly string[]) => Due | undefined;
 }
+
+/** What an operator does about a call's hold. */
+export type Placement =
+  | { readonly keep: Hold }
+  /** It takes the place of any hold. `lifts` puts on record that this was a colleague's. */
+  | { readonly add: Omit<Hold, 'at'>; readonly lifts?: boolean };
 
 export type HeldResolves = ReturnType<typeof createHeldResolves>;
 
@@ -53,16 +65,41 @@ export function createHeldResolves(dependencies: HeldResolveDependencies) {
 
   return {
     ofOrder: calls.ofOrder,
+    end,
 
-    /** @returns the call's hold, which may be an earlier one. */
-    async hold(call: MoneyCall, by: Resolver): Promise<Hold> {
-      logger.info({ ...call, operator: by.operator }, 'an operator holds a call');
-      return calls.hold(call, by);
-    },
+    /**
+     * Stores a hold under the order's lock, so that only one of two operators gets theirs.
+     *
+     * @param choose throws if the operator may not. Nothing is stored then.
+     * @returns the call's hold. It is another's only if an older process has just stored that.
+     */
+    place: (
+      order: OrderRow,
+      call: MoneyCall,
+      choose: (locked: LockedCall) => Placement,
+    ): Promise<Hold> =>
+      underLock(order, async (tx, lockedOf) => {
+        const locked = lockedOf(call);
+        const placement = choose(locked);
+        if ('keep' in placement) {
+          await calls.replace(tx, call, placement.keep, placement.keep);
+          return placement.keep;
+        }
+        const { add, lifts } = placement;
+        const isLifted = locked.hold && (await calls.lift(tx, call, locked.hold));
+        if (isLifted && lifts) await recordAction(tx, call, 'lift', add);
+        logger.info({ ...call, operator: add.operator }, 'an operator holds a call');
+        return calls.hold(tx, call, add);
+      }),
 
-    async lift(call: MoneyCall, operator: string): Promise<boolean> {
-      const isLifted = await calls.lift(call);
-      if (isLifted) logger.info({ ...call, operator }, 'an operator lifts a hold');
+    /** @returns false if the hold has taken effect, or is gone. */
+    async lift(order: OrderRow, call: MoneyCall, hold: Hold, by: Resolver): Promise<boolean> {
+      const isLifted = await underLock(order, async (tx) => {
+        if (!(await calls.lift(tx, call, hold))) return false;
+        await recordAction(tx, call, 'lift', by);
+        return true;
+      });
+      if (isLifted) logger.info({ ...call, operator: by.operator }, 'an operator lifts a hold');
       return isLifted;
     },
 
@@ -75,88 +112,121 @@ export function createHeldResolves(dependencies: HeldResolveDependencies) {
     async review(order: OrderRow, before: readonly HeldCall[], read: ReadResult): Promise<boolean> {
       if (before.length === 0) return true;
       let isDone = true;
-      const ended = await underLock(order, async (tx, current, lockedOf) => {
-        const holds: [MoneyCall, Hold][] = [];
+      const ended: [MoneyCall, Hold][] = [];
+      const withdrawn: [HeldCall, Hold, Debt][] = [];
+      await underLock(order, async (tx, lockedOf) => {
         for (const call of before) {
-          const { hold, due } = lockedOf(call, read !== 'fresh') ?? {};
+          const { order: current, hold, debt, dueOf } = lockedOf(call);
           if (hold?.at !== call.heldAt) continue;
-          if (due === undefined || hold.terms) holds.push([call, hold]);
-          else if (call.isInFlight && hold.amountDue === undefined && read !== 'never')
+          const due = dueOf(read !== 'fresh');
+          if (debt === undefined || due === undefined) ended.push([call, hold]);
+          else if (hold.withdraws && debt.left > 0) {
+            if (call.isInFlight) isDone = false;
+            else if (read !== 'failed') withdrawn.push([call, hold, debt]);
+          } else if (call.isInFlight && hold.amountDue === undefined && read !== 'never')
             isDone = false;
           else {
             const next = reviewed(hold, call, due, current, read);
-            if ((await calls.replace(tx, call, hold, next)) && next.terms) holds.push([call, next]);
+            if ((await calls.replace(tx, call, hold, next)) && next.terms) ended.push([call, next]);
           }
         }
-        return holds;
       });
       for (const [call, hold] of ended) await end(order, call, hold);
+      for (const [call, hold, debt] of withdrawn)
+        if (!(await withdraw(order, call, hold, debt, read))) isDone = false;
       return isDone;
-    },
-
-    /**
-     * Replaces a hold with a resolve whose operator pays what is due outside the provider.
-     *
-     * @returns false if the call has no hold that waits, or if nothing is due.
-     */
-    async payOutside(
-      order: OrderRow,
-      call: MoneyCall,
-      by: Resolver,
-      isStale: boolean,
-    ): Promise<boolean> {
-      const next = await underLock(order, async (tx, current, lockedOf) => {
-        const { hold, due } = lockedOf(call, isStale) ?? {};
-        if (hold === undefined || !due?.amount) return undefined;
-        const terms = withPaidBy(termsFor(current.payment, isStale, true), due);
-        const outside = { ...by, at: hold.at, terms };
-        return (await calls.replace(tx, call, hold, outside)) ? outside : undefined;
-      });
-      return next !== undefined && end(order, call, next);
     },
   };
 
   function underLock<Result>(
     known: OrderRow,
-    work: (
-      tx: pg.ClientBase,
-      order: OrderRow,
-      lockedOf: (call: MoneyCall, isStale: boolean) => Locked | undefined,
-    ) => Promise<Result>,
+    work: (tx: pg.ClientBase, lockedOf: (call: MoneyCall) => LockedCall) => Promise<Result>,
   ): Promise<Result> {
     return inTransaction(pool, async (tx) => {
-      const rows = await refundStore.lockOfOrder(tx, known.tenant, known.id);
-      const { order } = (await store.read(known.id, tx)) ?? { order: known };
-      const dues = duesOfRefunds(order, rows.map(toOwnRefund), order.payment);
-      return work(tx, order, ({ sagaId }, isStale) => {
-        const { hold } = (sagaId === order.id ? order : rows.find(({ id }) => id === sagaId)) ?? {};
-        if (sagaId !== order.id) return hold && { hold, due: dues.get(sagaId) };
-        const step = paymentStepOf(order);
-        const waits = step?.compensationState === 'stuck' && resolveOf(step) === undefined;
-        return (
-          hold && {
-            hold,
-            due: waits ? dueOfCompensation(order, order.payment, isStale) : undefined,
-          }
-        );
-      });
+      await refundStore.lockOrder(tx, known.tenant, known.id);
+      const { order, refunds: rows } = (await store.read(known.id, tx)) ?? {
+        order: known,
+        refunds: [],
+      };
+      return work(tx, (call) => lockedCallOf(order, rows, call));
     });
   }
 
-  /** Gives the saga a resolve that has taken effect, and removes the hold. @returns whether the saga has taken it. */
-  async function end({ tenant }: OrderRow, call: MoneyCall, hold: Hold): Promise<boolean> {
-    const { who, operator, why, terms } = hold;
+  /** Gives the saga a resolve that has taken effect, and removes the hold. */
+  async function end({ tenant }: OrderRow, call: MoneyCall, hold: Hold): Promise<void> {
+    const { terms } = hold;
     const step = stepOfCall(call);
     const saga = step === 'payment' ? orders : refunds;
-    const command = { step, who, why, ...(operator && { operator }), ...(terms && { terms }) };
-    const isTaken =
-      terms !== undefined &&
-      (await saga.signalOperator({ tenant, id: call.sagaId }, 'resolve', command));
+    if (terms) {
+      const command = { step, ...resolverOf(hold), terms };
+      await saga.signalOperator({ tenant, id: call.sagaId }, 'resolve', command);
+    }
     await calls.remove(call, hold);
-    return isTaken;
+  }
+
+  /**
+   * The hold goes in the same transaction as the result comes. A lift in between would pay a withdrawn refund.
+   *
+   * @returns false if the call is in flight or has ended, or if the hold was lifted.
+   */
+  async function withdraw(
+    { tenant }: OrderRow,
+    call: HeldCall,
+    hold: Hold,
+    { amount }: Debt,
+    read: ReadResult,
+  ): Promise<boolean> {
+    const { store: sagas } = refunds.options;
+    const ref = { tenant, id: call.sagaId };
+    const result = withdrawnResult(read === 'never' && call.isInDoubt);
+    const isStored = await sagas.stuckCalls.settle(ref, 'refund', result, async (tx) => {
+      if (!(await calls.lift(tx, call, hold))) return false;
+      await recordAction(tx, call, 'withdraw', hold, { amount });
+      return true;
+    });
+    if (!isStored) return false;
+    const { orderId, sagaId } = call;
+    logger.info({ orderId, sagaId, operator: hold.operator }, 'an operator withdraws a refund');
+    // The reconciler makes up for a lost wake.
+    const row = await sagas.read(tenant, sagaId);
+    if (row) await succeedsInTime(refunds.releaseOtherRuns(row, ['refund'], ''));
+    return true;
   }
 }
 
+function lockedCallOf(order: OrderRow, rows: readonly RefundRow[], call: MoneyCall): LockedCall {
+  const refundId = refundIdOfCall(call);
+  const { hold } = refundId === undefined ? order : (rows.find(({ id }) => id === refundId) ?? {});
+  const debt = order.debts.find(
+    (one) => one.refundId === refundId && (one.state === 'stuck' || one.state === 'held'),
+  );
+  const dueOf: LockedCall['dueOf'] = (isStale, inAdditionTo) =>
+    debt &&
+    (refundId === undefined
+      ? dueOfCompensation(order, order.payment, isStale)
+      : dueOfResolve(order, rows.map(toOwnRefund), order.payment, refundId, inAdditionTo));
+  return { order, hold, debt, dueOf };
+}
+
+const resolverOf = ({ who, operator, why }: Resolver): Resolver => ({
+  who,
+  ...(operator && { operator }),
+  why,
+});
+
+function recordAction(
+  tx: pg.ClientBase,
+  call: MoneyCall,
+  action: 'lift' | 'withdraw',
+  by: Resolver,
+  details: { readonly amount?: number } = {},
+): Promise<void> {
+  const refundId = refundIdOfCall(call);
+  const about = { ...(refundId && { refundId }), ...details };
+  return addMoneyAction(tx, call.orderId, { action, ...resolverOf(by), ...about });
+}
+
+/** A withdrawal comes here only if its own call has refunded. It waits while that is pending, and succeeds with it. */
 function reviewed(
   hold: Hold,
   call: HeldCall,
@@ -164,11 +234,16 @@ function reviewed(
   { payment }: OrderRow,
   read: ReadResult,
 ): Hold {
-  const { who, operator, why, at } = hold;
-  const resolve = { who, ...(operator && { operator }), why, at };
-  if (read === 'never') return { ...resolve, terms: termsFor(payment, true, false) };
-  if (read === 'fresh' && due.isPaid)
-    return { ...resolve, terms: withPaidBy(termsFor(payment, false, false), due) };
+  const { at, inAdditionTo, withdraws } = hold;
+  const resolve = { ...resolverOf(hold), at, ...(inAdditionTo && { inAdditionTo }) };
+  if (read === 'never' && !withdraws)
+    return {
+      ...resolve,
+      terms: termsWith(termsFor(payment, true, false), undefined, inAdditionTo),
+    };
+  if (read !== 'failed' && due.isPaid)
+    return { ...resolve, terms: termsWith(termsFor(payment, false, false), due, inAdditionTo) };
+  if (withdraws) return hold;
   return {
     ...resolve,
     amountDue: due.amount,
@@ -176,6 +251,3 @@ function reviewed(
     ...(read === 'failed' && { paymentUnread: true }),
   };
 }
-
-const withPaidBy = (terms: ResolveTerms, { amount, paidBy }: Due): ResolveTerms =>
-  paidBy ? { ...terms, paidBy: { ...paidBy, outside: amount } } : terms;

@@ -90,11 +90,23 @@ function topicsOf(
     if (returnedReason) topics.push({ subject, state: 'returned', event });
     else if (subject in before) topics.push({ subject, state: 'none' });
   }
+  topics.push(...overpaidTopics(order, before, data));
   if (amountKept === 0) return [...topics, { subject: 'money-kept', state: 'none' }];
   // A refund that was meant to clear it may have been admitted and have failed between two reads.
   const failures = refunds.filter((one) => one.status === 'cancelled' || one.failedLaterAt);
   const event = { type: 'order.needs_attention', data };
   return [...topics, { subject: 'money-kept', state: String(failures.length), event }];
+}
+
+/** One event covers all the causes that a read has added. */
+function overpaidTopics({ overpaid }: OrderRow, before: Announced, data: OrderDocument): Topic[] {
+  const subject = 'overpaid';
+  if (overpaid.length === 0) return subject in before ? [{ subject, state: '[]' }] : [];
+  const causes = overpaid.flatMap(({ cause, payments }) => payments.map((id) => `${cause}:${id}`));
+  const known = JSON.parse(before[subject]?.at(-1) ?? '[]') as readonly string[];
+  const isNews = causes.some((one) => !known.includes(one));
+  const event = { type: 'order.needs_attention', data };
+  return [{ subject, state: JSON.stringify(causes.sort()), ...(isNews && { event }) }];
 }
 
 /** Follows a refund that the provider has paid despite its rejection. A shop that got only `refund.failed` might pay again. */
@@ -106,7 +118,7 @@ function correctionsOf(
 ): Topic[] {
   const isRejected = ({ refundId }: RefundDocument): boolean =>
     refunds.some(({ id, status }) => id === refundId && status === 'cancelled') &&
-    !order.settledRefunds.some((one) => one.refundId === refundId);
+    !order.settledRefunds.some((one) => one.refundId === refundId && !one.isPart);
   return refundDocuments(ui, order, refunds)
     .filter(isRejected)
     .flatMap((data) => {

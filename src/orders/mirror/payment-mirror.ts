@@ -8,13 +8,12 @@ import {
   whyOwedAgain,
   withView,
 } from '../../domain/account/index.ts';
-import type { CancelCause, PaymentRecord, Settlement } from '../../domain/account/index.ts';
+import type { CancelCause, PaymentRecord } from '../../domain/account/index.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
-import type { Intervention, Limits } from '../../saga/model/index.ts';
+import type { Limits } from '../../saga/model/index.ts';
 import { inTransaction } from '../../saga/postgres/index.ts';
-import type { RefundDocument, TemporalUi } from '../documents.ts';
+import type { TemporalUi } from '../documents.ts';
 import { moneyChanges, refundsEnded } from '../metrics.ts';
-import { refundDocuments } from '../refund-documents.ts';
 import { withoutRefund, withPayment } from '../store/order-rows.ts';
 import type { OrderRow } from '../store/order-rows.ts';
 import { createPaymentStore } from '../store/payments.ts';
@@ -22,9 +21,7 @@ import type { MirrorState, NewEvent } from '../store/payments.ts';
 import { toOwnRefund } from '../store/refund-rows.ts';
 import type { RefundRow } from '../store/refund-rows.ts';
 import { createRefundStore } from '../store/refunds.ts';
-import { moneyEvents, settledEvent } from './money-events.ts';
-
-type Resolver = Omit<Intervention, 'action' | 'at'>;
+import { moneyEvents } from './money-events.ts';
 
 export type PaymentMirror = ReturnType<typeof createPaymentMirror>;
 
@@ -94,71 +91,27 @@ export function createPaymentMirror(
       return order;
     },
 
-    /** Records that an operator settles `money-kept` by other means. @returns false if the order keeps none. */
-    settle: ({ tenant, id }: OrderRow, by: Resolver): Promise<boolean> =>
-      inTransaction(pool, async (tx) => {
-        const refunds = await refundStore.lockOfOrder(tx, tenant, id);
-        const state = await store.read(id, tx);
-        const { payment, money } = state?.order ?? {};
-        if (!state || !payment || !money?.amountKept) return false;
-        const at = state.now.toISOString();
-        // The amount and the terms must come from the same view.
-        const terms = by.terms && { terms: { ...by.terms, view: payment.view } };
-        const settlement = {
-          action: 'resolve',
-          ...by,
-          ...terms,
-          at,
-          amount: money.amountKept,
-        } as const;
-        logSettlement(id, settlement);
-        await save(tx, state, refunds, {
-          ...payment,
-          settlements: [...payment.settlements, settlement],
-        });
-        return true;
-      }),
-
     /**
-     * Records that an operator returns a failed refund's money outside the provider.
+     * Stores what an operator says under the order's lock, and then everything that follows from it.
      *
-     * @param check gets the order and the refund under the lock, and throws if the refund cannot be settled.
+     * @param write may return a new record of the payment. If it throws, nothing is stored.
+     * @param announce gives an event for the order as it then is.
      */
-    settleRefund: (
+    change: (
       { tenant, id }: OrderRow,
-      { refundId, amount }: RefundDocument,
-      by: Resolver,
-      check: (order: OrderRow, refund: RefundDocument) => void,
-    ): Promise<RefundDocument> =>
+      write: (tx: pg.ClientBase, state: MirrorState) => Promise<PaymentRecord | undefined>,
+      announce?: (state: MirrorState) => NewEvent,
+    ): Promise<void> =>
       inTransaction(pool, async (tx) => {
         const refunds = await refundStore.lockOfOrder(tx, tenant, id);
-        const state = await store.read(id, tx);
-        if (state === undefined) throw new Error(`The order ${id} is gone.`);
-        const documentIn = (order: OrderRow): RefundDocument => {
-          const found = refundDocuments(ui, order, refunds).find(
-            (one) => one.refundId === refundId,
-          );
-          if (found === undefined) throw new Error(`The refund ${refundId} is gone.`);
-          return found;
-        };
-        check(state.order, documentIn(state.order));
-
-        const { now } = state;
-        const settled = {
-          action: 'resolve',
-          ...by,
-          at: now.toISOString(),
-          refundId,
-          amount,
-        } as const;
-        await refundStore.addSettled(tx, tenant, id, settled);
+        const before = await store.read(id, tx);
+        if (before === undefined) throw new Error(`The order ${id} is gone.`);
+        const record = await write(tx, { ...before, refunds });
         // Read again, because a redacted order has not kept the operator's text.
-        const after = (await store.read(id, tx)) ?? state;
-        if (after.order.payment) await save(tx, after, refunds, after.order.payment);
-        const data = documentIn(after.order);
-        await store.addEvent(tx, after.order, settledEvent(data, now));
-        logSettlement(id, settled);
-        return data;
+        const after = { ...((await store.read(id, tx)) ?? before), refunds };
+        const payment = record ?? after.order.payment;
+        if (payment) await save(tx, after, refunds, payment);
+        if (announce) await store.addEvent(tx, after.order, announce(after));
       }),
 
     /** Locks an order for the admission of a refund. @returns the order as its other refunds leave it. */
@@ -179,14 +132,6 @@ export function createPaymentMirror(
     const isRequested = await store.requestCancel(orderId, cause, tx);
     if (isRequested) logger.warn({ orderId, cause }, 'cancelling an open order: its money is gone');
     return isRequested;
-  }
-
-  /** No history has a settlement, so after a restore the log is its only record. */
-  function logSettlement(orderId: string, { amount, operator }: Settlement): void {
-    logger.info(
-      { orderId, amountMinor: amount, operator },
-      'an operator settles money by other means',
-    );
   }
 
   async function save(

@@ -200,7 +200,7 @@ export function createPaymentUpdates(dependencies: PaymentUpdateDependencies) {
     });
   }
 
-  /** A stuck compensation retries rarely, or never. Once the provider holds nothing, a call can only finish it. */
+  /** A stuck compensation retries rarely, or never. Once the provider has no money left, a call can only finish it. */
   async function wakeCompensation(order: OrderRow): Promise<void> {
     const { state, amountCharged = 0 } = order.payment?.view ?? {};
     const isReturned =

@@ -96,8 +96,8 @@ export const attentionList = (limits: Limits): string => `array(
 
 /**
  * A table with `order_id` and `attention` for each order and each refund that needs an operator. It reads only open
- * rows, cancelled orders that have owed money, and payments with a returned refund. A refund is in it even if its order's
- * row is missing, as it may be after a restore.
+ * rows, cancelled orders that have owed money, and payments with a returned refund or an overpayment. A refund is in it even if
+ * its order's row is missing, as it may be after a restore.
  */
 export const attentionCases = (limits: Limits): string => `(
   select o.order_id, unnest(${attentionOfOrder(limits)}) as attention from orders o where ${isOpen('o')}
@@ -106,7 +106,9 @@ export const attentionCases = (limits: Limits): string => `(
   union all
   select order_id, 'money-kept' from ${MONEY_KEPT}
   union all
-  select order_id, 'refund-returned' from order_payments where ${HAS_RETURNED_REFUND}) cases`;
+  select order_id, 'refund-returned' from order_payments where ${HAS_RETURNED_REFUND}
+  union all
+  select order_id, 'overpaid' from order_payments where is_overpaid) cases`;
 
 /** A saga is overdue if its workflow has stopped, or if its row has not changed for `allowedMs`. A stuck one has no deadline. */
 const valuesOf = (

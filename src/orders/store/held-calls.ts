@@ -14,6 +14,10 @@ export interface MoneyCall {
 export const stepOfCall = ({ orderId, sagaId }: MoneyCall): 'payment' | 'refund' =>
   sagaId === orderId ? 'payment' : 'refund';
 
+/** The `refundId` of a call's debt and of its money actions. */
+export const refundIdOfCall = (call: MoneyCall): string | undefined =>
+  stepOfCall(call) === 'refund' ? call.sagaId : undefined;
+
 export interface HeldCall extends MoneyCall {
   /** The time of its hold, which tells that from a later one. */
   readonly heldAt: string;
@@ -49,8 +53,12 @@ export function createHeldCallStore(pool: pg.Pool, hasFeed: boolean) {
     },
 
     /** Stores a hold unless the call has one, and has a worker read the payment. @returns the call's hold. */
-    async hold({ orderId, sagaId }: MoneyCall, hold: Omit<Hold, 'at'>): Promise<Hold> {
-      const [row] = (await pool.query<{ hold: Hold }>(HOLD, [orderId, sagaId, hold, hasFeed])).rows;
+    async hold(
+      tx: Queryable,
+      { orderId, sagaId }: MoneyCall,
+      hold: Omit<Hold, 'at'>,
+    ): Promise<Hold> {
+      const [row] = (await tx.query<{ hold: Hold }>(HOLD, [orderId, sagaId, hold, hasFeed])).rows;
       if (row === undefined) throw new Error(`The hold of ${sagaId} was not stored.`);
       return row.hold;
     },
@@ -69,8 +77,8 @@ export function createHeldCallStore(pool: pg.Pool, hasFeed: boolean) {
     },
 
     /** Removes a hold that has not taken effect. The read that follows gives its money to the order's other holds. */
-    async lift({ orderId, sagaId }: MoneyCall): Promise<boolean> {
-      return (await pool.query(LIFT, [orderId, sagaId, hasFeed])).rowCount === 1;
+    async lift(tx: Queryable, { orderId, sagaId }: MoneyCall, { at }: Hold): Promise<boolean> {
+      return (await tx.query(LIFT, [sagaId, at, orderId, hasFeed])).rowCount === 1;
     },
 
     async remove({ sagaId }: MoneyCall, { at }: Hold): Promise<void> {
@@ -133,6 +141,6 @@ const IS_SAME = `saga_id = $1 and hold ->> 'at' = $2`;
 const REPLACE = `update held_resolves set hold = $3 where ${IS_SAME} and ${IS_WAITING}`;
 
 const LIFT = `
-  with lifted as (delete from held_resolves where saga_id = $2 and ${IS_WAITING} returning 1),
-  requested as (insert into payment_reads (order_id) select $1::text from lifted where $3)
+  with lifted as (delete from held_resolves where ${IS_SAME} and ${IS_WAITING} returning 1),
+  requested as (insert into payment_reads (order_id) select $3::text from lifted where $4)
   select from lifted`;

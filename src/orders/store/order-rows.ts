@@ -1,14 +1,9 @@
-import {
-  failedRefundsOf,
-  moneyOf,
-  returnedRefundsIn,
-  unpaidResolvesOf,
-} from '../../domain/account/index.ts';
+import { accountOf, returnedRefundsIn, unpaidResolvesOf } from '../../domain/account/index.ts';
 import type {
+  Account,
   CancelCause,
-  FailedRefund,
   Hold,
-  Money,
+  MoneyAction,
   PaymentRecord,
   Resolved,
   SettledRefund,
@@ -26,6 +21,7 @@ import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.ts';
 import { attentionList, attentionOfOrder, orderWaitMs } from './attention.ts';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.ts';
 import { holdOf } from './held-calls.ts';
+import { MONEY_ACTIONS_OF_ORDER, moneyActionsIn } from './money-actions.ts';
 import { DEFAULT_PLAN } from './plan.ts';
 import {
   PAYMENT_OF_ORDER,
@@ -93,15 +89,17 @@ export const REQUEST_COLUMNS = columnsOf(ORDERS_TABLE);
 
 const ownColumns = (limits: Limits): string =>
   `${REQUEST_COLUMNS}, o.cancelled_by, o.redacted_at, o.settled_refunds, o.captured_minor,
+    (select account_since from settings) as account_since,
     case when o.status = 'processing' then ${orderWaitMs('o', limits)} end as wait_ms`;
 
 const REFUNDS = `
-  select jsonb_agg(r order by r.created_at, r.refund_id) from order_refunds r where r.order_id = o.order_id`;
+  select jsonb_agg(to_jsonb(r) || jsonb_build_object('hold', ${holdOf('r.refund_id')}) order by r.created_at, r.refund_id)
+  from order_refunds r where r.order_id = o.order_id`;
 
 /** The select list of an `OrderRow`, for the alias `o`. */
 export const orderColumns = (limits: Limits): string =>
   `${ownColumns(limits)}, ${PAYMENT_OF_ORDER} as payment, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention,
-    case when o.decision = 'undo' then ${holdOf('o.order_id')} end as hold`;
+    case when o.decision = 'undo' then ${holdOf('o.order_id')} end as hold, ${MONEY_ACTIONS_OF_ORDER} as money_actions`;
 
 /** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>
@@ -115,16 +113,16 @@ export const toOrderRequest = (row: Columns): OrderRequest => ({
   ...PRIVATE_FIELDS.fromRow(row),
 });
 
-export interface OrderRow extends OrderRequest {
+export interface OrderRow extends OrderRequest, Account {
   /** Null unless the payment was read under the capability `changes`. */
   readonly payment: PaymentRecord | null;
   readonly settledRefunds: readonly SettledRefund[];
   /** The resolve that holds the payment's compensation. */
   readonly hold?: Hold | undefined;
-  readonly money: Money;
+  readonly moneyActions: readonly MoneyAction[];
+  readonly accountSince?: Date | undefined;
   /** The resolves through the provider for which the stored view shows no refund. */
   readonly unpaidResolves: readonly Resolved[];
-  readonly failedRefunds: readonly FailedRefund[];
   readonly partialCapture?: PartialCapture | undefined;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
@@ -146,6 +144,8 @@ export function toOrderRow(row: Columns): OrderRow {
     attention: row['attention'] as readonly Attention[],
     settledRefunds: (row['settled_refunds'] ?? []) as readonly SettledRefund[],
     hold: (row['hold'] ?? undefined) as Hold | undefined,
+    moneyActions: moneyActionsIn(row),
+    accountSince: (row['account_since'] ?? undefined) as Date | undefined,
     cancelledBy: row['cancelled_by'] ?? {},
     waitMs: (row['wait_ms'] ?? undefined) as number | undefined,
     redactedAt: (row['redacted_at'] ?? undefined) as Date | undefined,
@@ -158,21 +158,22 @@ export const refundsIn = (row: Columns): readonly RefundRow[] =>
 
 /** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(
-  order: Omit<OrderRow, 'payment' | 'money' | 'returnable' | 'unpaidResolves' | 'failedRefunds'>,
+  order: Omit<OrderRow, keyof Account | 'payment' | 'returnable' | 'unpaidResolves'>,
   refunds: readonly RefundRow[],
   payment: PaymentRecord | null,
 ): OrderRow {
   const own = refunds.map(toOwnRefund);
-  const money = moneyOf(order, own, payment);
+  const account = accountOf(order, own, payment, (one) => refundIdOf(order.id, one));
   const unpaidResolves = unpaidResolvesOf(order, own, payment);
-  const failedRefunds = failedRefundsOf(order, own, payment, money, (one) =>
-    refundIdOf(order.id, one),
-  );
-  const attention: Attention[] = order.attention.filter(
-    (value) => value !== 'money-kept' && value !== 'refund-returned',
-  );
-  if (money.amountKept > 0) attention.push('money-kept');
-  if (returnedRefundsIn(payment?.view).length > 0) attention.push('refund-returned');
+  const ofPayment = {
+    'money-kept': account.money.amountKept > 0,
+    'refund-returned': returnedRefundsIn(payment?.view).length > 0,
+    overpaid: account.overpaid.length > 0,
+  };
+  const attention = [
+    ...order.attention.filter((value) => !(value in ofPayment)),
+    ...(Object.keys(ofPayment) as (keyof typeof ofPayment)[]).filter((value) => ofPayment[value]),
+  ];
   const { items } = order.input;
   // A rejected refund returns nothing. One that fails later has returned its units all the same.
   const returned = refunds
@@ -181,10 +182,9 @@ export function withPayment(
   const returnable = order.status === 'confirmed' ? withoutUnits(items, returned) : [];
   return {
     ...order,
+    ...account,
     payment,
-    money,
     unpaidResolves,
-    failedRefunds,
     returnable,
     attention: attention.sort(),
   };

@@ -42,6 +42,7 @@ export type OrderReader = ReturnType<typeof createOrderReader>;
 /** Reads orders. Only the saga's store writes them. */
 export function createOrderReader(pool: pg.Pool, limits: Limits) {
   const readOne = `select ${orderColumns(limits)} from orders o where o.order_id = $1`;
+  const readMany = `select ${orderColumns(limits)} from orders o where o.order_id = any($1)`;
   const first = async (sql: string, values: unknown[]): Promise<OrderRow | undefined> =>
     (await pool.query<Columns>(prepared(sql, values))).rows.map(toOrderRow)[0];
   return {
@@ -50,6 +51,9 @@ export function createOrderReader(pool: pg.Pool, limits: Limits) {
       first(`${readOne} and o.tenant = $2`, [orderId, tenant]),
     /** Reads an order for an operator. */
     readOfAnyTenant: (orderId: string) => first(readOne, [orderId]),
+    /** Reads several orders of any tenant. A missing one is left out. */
+    readMany: async (orderIds: readonly string[]): Promise<readonly OrderRow[]> =>
+      (await pool.query<Columns>(prepared(readMany, [orderIds]))).rows.map(toOrderRow),
     /** The open orders of all tenants. It reads their index, and few rows unless many wait for a customer. */
     countByStatus: async (): Promise<readonly OpenOrderCount[]> =>
       (await pool.query<OpenOrderCount>(countByStatus(limits))).rows,

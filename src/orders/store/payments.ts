@@ -65,13 +65,14 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
      */
     async save(
       tx: Queryable,
-      { id, payment, money }: OrderRow & { readonly payment: PaymentRecord },
+      { id, payment, money, overpaid }: OrderRow & { readonly payment: PaymentRecord },
       announced: Announced,
       openState: string | null,
     ): Promise<void> {
       const { view, seenAt, followsCompensation, settlements } = payment;
       const json = [view, seenAt, settlements, announced].map((one) => JSON.stringify(one));
-      await tx.query(SAVE, [id, ...json, followsCompensation, money.owed, openState]);
+      const derived = [money.owed, openState, overpaid.length > 0];
+      await tx.query(SAVE, [id, ...json, followsCompensation, ...derived]);
     },
 
     async addEvent(tx: Queryable, { tenant, id }: OrderRow, event: NewEvent): Promise<void> {
@@ -146,10 +147,10 @@ const OPEN_STATE = `(
     union all select r.refund_id, r.status, r.steps from order_refunds r where r.order_id = o.order_id) s)`;
 
 const SAVE = `
-  insert into order_payments (order_id, view, seen_at, settlements, announced, follows_compensation, owed_minor, open_state)
-  values ($1, $2, $3, $4, $5, $6, $7, $8)
+  insert into order_payments (order_id, view, seen_at, settlements, announced, follows_compensation, owed_minor, open_state, is_overpaid)
+  values ($1, $2, $3, $4, $5, $6, $7, $8, $9)
   on conflict (order_id) do update set view = $2, seen_at = $3, settlements = $4, announced = $5,
-    follows_compensation = $6, owed_minor = $7, open_state = $8`;
+    follows_compensation = $6, owed_minor = $7, open_state = $8, is_overpaid = $9`;
 
 const REQUEST_CANCEL = `
   update orders set cancel_requested_at = now(), cancelled_by = $2

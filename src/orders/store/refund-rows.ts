@@ -1,12 +1,8 @@
-import {
-  factOfStatus,
-  refundsThatStop,
-  refundUnder,
-  resolveOf,
-} from '../../domain/account/index.ts';
+import { factOfStatus, refundUnder, resolveOf } from '../../domain/account/index.ts';
 import type { AnyRefund, Hold, OwnRefund, PaymentRecord } from '../../domain/account/index.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
+import { WITHDRAWN } from '../../domain/refund.ts';
 import type { Refund, RefundStatus } from '../../domain/refund.ts';
 import { stepKeys } from '../../saga/model/index.ts';
 import type { StepRecord } from '../../saga/model/index.ts';
@@ -34,7 +30,7 @@ export interface Actor {
 
 /** The fields of a request that stay in Postgres. */
 interface PrivateRefundFields {
-  readonly request: Actor & { readonly reason?: string };
+  readonly request: Actor & { readonly reason?: string; readonly replaces?: string };
 }
 
 const PRIVATE_FIELDS = mappingOf<PrivateRefundFields>({
@@ -86,8 +82,6 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   readonly failedLaterAt: Date | undefined;
   readonly failedLaterCode: string | null;
   readonly hold?: Hold | undefined;
-  /** The dashboard refunds that keep a stuck refund from being sent. */
-  readonly stoppedBy: readonly ReportedRefund[];
   /** What the stored view of the payment has under that key. */
   readonly reported?: ReportedRefund | undefined;
 }
@@ -95,9 +89,8 @@ export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
 export function toRefundRow(row: Columns): RefundRow {
   const saga = toSagaRow(REFUNDS_TABLE, row);
   const key = refundKeyOf(saga.id);
-  const payment = paymentIn(row);
   const failedLaterAt = row['failed_later_at'] as Date | string | null;
-  const refund: RefundRow = {
+  return {
     ...saga,
     ...PRIVATE_FIELDS.fromRow(row),
     key,
@@ -106,11 +99,8 @@ export function toRefundRow(row: Columns): RefundRow {
     failedLaterAt: failedLaterAt === null ? undefined : new Date(failedLaterAt),
     failedLaterCode: row['failed_later_code'] as string | null,
     hold: (row['hold'] ?? undefined) as Hold | undefined,
-    stoppedBy: [],
-    reported: refundUnder(key, payment?.view),
+    reported: refundUnder(key, paymentIn(row)?.view),
   };
-  if (moneyStepOf(refund)?.state !== 'stuck') return refund;
-  return { ...refund, stoppedBy: refundsThatStop(toOwnRefund(refund), payment) };
 }
 
 export const refundKeyOf = (refundId: string): string =>
@@ -144,21 +134,46 @@ export const retryTerms = (inAdditionTo: readonly string[] = []): object => ({
   ...(inAdditionTo.length > 0 && { inAdditionTo }),
 });
 
-/** The dashboard refunds that a retry has named. Anyone with access to Temporal can send terms in another form. */
+/** The dashboard refunds that a retry or a resolve has named. Anyone with access to Temporal can send terms in another form. */
 export function inAdditionToOf({ terms }: { readonly terms?: object }): string[] {
   const { inAdditionTo } = Object(terms) as { readonly inAdditionTo?: unknown };
   return Array.isArray(inAdditionTo) ? inAdditionTo.filter((id) => typeof id === 'string') : [];
 }
 
-export const toOwnRefund = (row: RefundRow): OwnRefund => ({
-  id: row.id,
-  key: row.key,
-  amount: row.input.amountMinor,
-  status: refundStatusOf(row),
-  state: moneyStepOf(row)?.state,
-  resolve: resolveOf(moneyStepOf(row)),
-  hold: row.hold,
-  inAdditionTo: (moneyStepOf(row)?.interventions ?? []).flatMap(inAdditionToOf),
-  createdAt: new Date(row.createdAt),
-  failedAt: row.status === 'cancelled' ? new Date(row.updatedAt) : row.failedLaterAt,
+/** How a withdrawn call ends. Its workflow takes that as a rejection, so it restocks nothing. */
+export const withdrawnResult = (isInDoubt: boolean): Partial<StepRecord> => ({
+  state: 'refused',
+  endedAt: new Date().toISOString(),
+  // Only a resolved step keeps an `outcomeUnknown` of its own.
+  details: { failureCode: WITHDRAWN, ...(isInDoubt && { outcomeUnknown: true }) },
 });
+
+const isWithdrawn = (step: StepRecord | undefined): boolean =>
+  step?.state === 'refused' && step.details?.['failureCode'] === WITHDRAWN;
+
+export const isWithdrawnInDoubt = (step: StepRecord | undefined): boolean =>
+  isWithdrawn(step) && step?.details?.['outcomeUnknown'] === true;
+
+export function toOwnRefund(row: RefundRow): OwnRefund {
+  const { hold } = row;
+  const step = moneyStepOf(row);
+  return {
+    id: row.id,
+    key: row.key,
+    amount: row.input.amountMinor,
+    status: refundStatusOf(row),
+    state: step?.state,
+    resolve: resolveOf(step),
+    hold,
+    inAdditionTo: [
+      ...(step?.interventions ?? []).flatMap(inAdditionToOf),
+      ...(hold?.inAdditionTo ?? []),
+    ],
+    replaces: row.request.replaces,
+    isWaiting: step?.waitingSince !== undefined,
+    isWithdrawn: isWithdrawn(step),
+    isInDoubt: step?.outcomeUnknown === true || isWithdrawnInDoubt(step),
+    createdAt: new Date(row.createdAt),
+    failedAt: row.status === 'cancelled' ? new Date(row.updatedAt) : row.failedLaterAt,
+  };
+}

@@ -20,9 +20,11 @@ export function createRefundStore(pool: pg.Pool) {
     /** Lists an order's refunds, oldest first. */
     ofOrder: (tenant: string, orderId: string) => list(pool, prepared(OF_ORDER, [tenant, orderId])),
 
+    lockOrder,
+
     /** The same under the order's lock, so that no other refund is added until the transaction ends. */
     async lockOfOrder(tx: pg.ClientBase, tenant: string, orderId: string): Promise<RefundRow[]> {
-      await tx.query(LOCK_ORDER, [tenant, orderId]);
+      await lockOrder(tx, tenant, orderId);
       // A separate statement, so that its snapshot includes what the previous lock holder added.
       return list(tx, prepared(OF_ORDER, [tenant, orderId]));
     },
@@ -61,6 +63,10 @@ export function createRefundStore(pool: pg.Pool) {
       await tx.query(ADD_SETTLED, [tenant, orderId, settled]);
     },
   };
+}
+
+async function lockOrder(tx: pg.ClientBase, tenant: string, orderId: string): Promise<void> {
+  await tx.query(LOCK_ORDER, [tenant, orderId]);
 }
 
 const OLDEST_FIRST = 'order by o.created_at, o.refund_id';

@@ -15,7 +15,19 @@ const OLDER_NAME = '^order-saga (?:api|worker|outcomes)(?: level [0-4])?$';
 
 /** The `application_name` of an API's or a worker's connections. It must not match `OLDER_NAME`. */
 export const connectionName = (process: 'api' | 'worker'): string =>
-  `order-saga ${process} ${VERSION}`;
+  `order-saga ${process} ${VERSION} level ${LEVEL}`;
+
+/** A process of a lower level shows a withdrawn refund as owed, and drops what a hold says besides its resolve. */
+const LEVEL = 6;
+
+/** @returns the connections of APIs and workers below this build's level, in words. Undefined if there is none. */
+export async function connectedOlderProcesses(db: Queryable): Promise<string | undefined> {
+  const levelOf = (name: string): number => Number(/ level (\d+)$/.exec(name)?.[1] ?? 0);
+  const older = (await connectionsLike(db, '^order-saga (?:api|worker)(?: |$)')).filter(
+    ({ name }) => levelOf(name) < LEVEL,
+  );
+  return older.length > 0 ? older.map(inWords).join(', ') : undefined;
+}
 
 interface Connections {
   readonly name: string;
@@ -30,12 +42,7 @@ interface Connections {
  */
 export async function requireNoOlderProcess(db: Queryable, schemaVersion: number): Promise<void> {
   if (schemaVersion === 0) return;
-  const { rows } = await db.query<Connections>(
-    `select application_name as name, host(client_addr) as address, count(*)::integer as count
-     from pg_stat_activity where datname = current_database() and application_name ~ $1
-     group by name, address order by name, address`,
-    [OLDER_NAME],
-  );
+  const rows = await connectionsLike(db, OLDER_NAME);
   if (rows.length === 0) return;
   // It is read last, because this login may lack the right, which `migrate` explains or repairs afterwards.
   if (schemaVersion >= SETTINGS_VERSION && (await hasRequiredLevel(db))) return;
@@ -43,6 +50,16 @@ export async function requireNoOlderProcess(db: Queryable, schemaVersion: number
     `Nothing was migrated, because an API or worker that is too old for the new schema is connected: ${rows.map(inWords).join(', ')}. ` +
       'Stop each of them, and try again. If none is left, a pooler may have kept its name: restart the pooler.',
   );
+}
+
+async function connectionsLike(db: Queryable, pattern: string): Promise<readonly Connections[]> {
+  const { rows } = await db.query<Connections>(
+    `select application_name as name, host(client_addr) as address, count(*)::integer as count
+     from pg_stat_activity where datname = current_database() and application_name ~ $1
+     group by name, address order by name, address`,
+    [pattern],
+  );
+  return rows;
 }
 
 async function hasRequiredLevel(db: Queryable): Promise<boolean> {

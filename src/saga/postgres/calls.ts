@@ -117,6 +117,16 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
       return (await run(db, sql.takeLease, ref, ...values)).rowCount === 1;
     },
 
+    /** A call without a row was made without a lease. @returns false if it is in flight, settled or blocked. */
+    async settle(
+      tx: Queryable,
+      ref: Ref,
+      step: string,
+      result: Partial<StepRecord>,
+    ): Promise<boolean> {
+      return (await run(tx, sql.settle, ref, step, result)).rowCount === 1;
+    },
+
     async releaseLease(tx: Queryable, ref: Ref, step: string, end: AttemptEnd): Promise<void> {
       const { token, isInDoubt, result = null, error = null } = end;
       const values = [step, token, isInDoubt, result, error];
@@ -165,6 +175,11 @@ const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => 
     values ($1, $2, $3, $4, jsonb_build_object($5::text, jsonb_build_array(${NOW}, ${NOW} + $6::numeric)), $7 or $8)
     on conflict ${KEY} do update set leases = c.leases || excluded.leases, is_in_doubt = c.is_in_doubt or $7
     where not c.is_blocked and c.result is null`,
+
+  settle: `
+    insert into ${calls} as c (saga, tenant, saga_id, step, is_in_doubt, result) values ($1, $2, $3, $4, true, $5)
+    on conflict ${KEY} do update set result = excluded.result
+    where not c.is_blocked and c.result is null and not exists (select from jsonb_each(c.leases) where ${IS_LIVE})`,
 
   /** A restore may have lost the lease, and with it what was known of other attempts. */
   releaseLease: `

@@ -38,11 +38,28 @@ export type StuckCalls = {
    */
   addAction(ref: Ref, request: ActionRequest, isVerified: boolean): Promise<boolean>;
 
+  /**
+   * Gives a stuck call a result without an attempt. No attempt gets a lease from then on.
+   *
+   * @param along runs in the same transaction, which it rolls back by returning false.
+   * @returns false, and stores nothing, if the call is not stuck, is in flight or has a resolve.
+   * @internal
+   */
+  settle(
+    ref: Ref,
+    step: string,
+    result: Partial<StepRecord>,
+    along: (tx: pg.ClientBase) => Promise<boolean>,
+  ): Promise<boolean>;
+
   /** Lists a saga's operator actions, oldest first. */
   actionsOf: (ref: Ref) => Promise<readonly StoredAction[]>;
 
   markSignalled: (ref: Ref, action: StoredAction) => Promise<void>;
 };
+
+/** Rolls a transaction back. */
+class NotSettled extends Error {}
 
 export function createStuckCalls(
   pool: pg.Pool,
@@ -74,6 +91,21 @@ export function createStuckCalls(
         return request.action === 'resolve' && !isVerified ? { inDoubt: [step.name] } : undefined;
       });
       return isAccepted;
+    },
+
+    async settle(ref, step, result, along) {
+      try {
+        await amend(ref, {}, async (tx, row) => {
+          const isStuck = row?.steps?.some((one) => one.name === step && one[field] === 'stuck');
+          if (isStuck && (await calls.settle(tx, ref, step, result)) && (await along(tx)))
+            return {};
+          throw new NotSettled();
+        });
+        return true;
+      } catch (error) {
+        if (error instanceof NotSettled) return false;
+        throw error;
+      }
     },
 
     actionsOf: async (ref) => (await calls.read(pool, ref)).actions,

@@ -36,22 +36,6 @@ export const compensationRefundKey = (chargeKey: string): string => `${chargeKey
 export const totalOf = (refunds: readonly RefundRow[]): number =>
   refunds.reduce((sum, { status, amount }) => (status === 'failed' ? sum : sum + amount), 0);
 
-/**
- * Adds up refunds like `totalOf`, but later dashboard refunds take over the reservation of a refund whose outcome is
- * unknown. An operator who resolves such a refund often makes it at the provider. If both are paid, the provider still
- * caps their sum.
- */
-function reservedOf(oldestFirst: readonly RefundRow[]): number {
-  let [total, unknown] = [totalOf(oldestFirst), 0];
-  for (const { kind, status, amount } of oldestFirst) {
-    if (status === 'sending') unknown += amount;
-    const takenOver = kind === 'outside' && status !== 'failed' ? Math.min(unknown, amount) : 0;
-    unknown -= takenOver;
-    total -= takenOver;
-  }
-  return total;
-}
-
 export async function findRefund(db: Queryable, refundKey: string): Promise<RefundRow | undefined> {
   const sql = `select ${COLUMNS} from provider_refunds where refund_key = $1`;
   return (await db.query<RefundRow>(sql, [refundKey])).rows[0];
@@ -79,7 +63,7 @@ async function lockPayment(tx: pg.ClientBase, chargeKey: string): Promise<Locked
 }
 
 /**
- * Reserves a partial refund's amount, or stores why it cannot be made. A key that has a row keeps it. If that row is
+ * Stores a partial refund before it is sent, or why it cannot be made. A key that has a row keeps it. If that row is
  * from the future, its age starts now. Otherwise it could be sent again after the provider has forgotten its key.
  */
 export function reserveRefund(
@@ -89,7 +73,10 @@ export function reserveRefund(
 ): Promise<void> {
   return inTransaction(pool, async (tx) => {
     const { charged, isCompensated } = await lockPayment(tx, chargeKey);
-    const remainder = charged - reservedOf(await refundsOf(tx, chargeKey));
+    // A call of $45 whose outcome is unknown may be withdrawn or resolved by now, and must not block the next $45.
+    // The order reserves the amount of each open refund, and the provider caps their sum.
+    const known = (await refundsOf(tx, chargeKey)).filter(({ status }) => status !== 'sending');
+    const remainder = charged - totalOf(known);
     const tooLarge = amount > remainder ? 'amount_too_large' : null;
     // A compensated charge keeps money only if its refund failed, or if it was paid late.
     const isEmpty = charged === 0 || (isCompensated && remainder <= 0);
@@ -104,7 +91,7 @@ export function reserveRefund(
   });
 }
 
-/** Frees the amount of a refund that the provider has rejected. */
+/** Notes that the provider has rejected a refund. */
 export async function rejectRefund(pool: pg.Pool, refundKey: string, code: string): Promise<void> {
   await pool.query(
     `update provider_refunds set status = 'failed', failure_code = $2 where refund_key = $1 and status = 'sending'`,

@@ -1,0 +1,129 @@
+/** How an operator withdraws a refund, or says what has paid a failed one. */
+import { instructionOf } from '../../domain/account/index.ts';
+import type { Debt, Part } from '../../domain/account/index.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
+import type { NewMoneyAction } from '../../orders/store/money-actions.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { Problem } from '../../platform/http/problem.ts';
+import { connectedOlderProcesses } from '../../platform/postgres/older-processes.ts';
+import { API_PROBLEMS, invalid } from '../problems.ts';
+import type { RouteContext } from '../routes/context.ts';
+import { heldProblem, isOwn, recallHistories, requireTakeover } from './hold-rules.ts';
+import type { CallRequest } from './hold-rules.ts';
+import { rowOf } from './refund-resolves.ts';
+
+/** @throws Problem while a process is connected that would misread what is about to be stored. */
+export async function requireNoOlderProcess({ pool }: RouteContext): Promise<void> {
+  const older = await connectedOlderProcesses(pool);
+  if (older === undefined) return;
+  const type = API_PROBLEMS['upgrade-in-progress'];
+  throw new Problem(type, { detail: `${type.detail} Connected: ${older}.` });
+}
+
+const refused = ({ id: orderId }: OrderRow, detail: string): Problem =>
+  new Problem(API_PROBLEMS['refund-not-owed'], {
+    detail: `Nothing was stored. ${detail}`,
+    fields: { orderId },
+  });
+
+const debtIn = ({ debts }: OrderRow, { call }: CallRequest): Debt | undefined =>
+  debts.find(({ refundId }) => refundId === call.sagaId);
+
+const stateInWords = (order: OrderRow, debt: Debt | undefined): string =>
+  debt ? instructionOf(debt, order.input.currency) : 'This refund owes nothing of its own.';
+
+/** A stuck refund is held until its call is known not to have paid. A failed one only gets a record. */
+export async function withdrawRefund(
+  context: RouteContext,
+  request: CallRequest,
+  readRefund: () => Promise<RefundDocument>,
+): Promise<RefundDocument> {
+  const { order, by } = request;
+  await requireNoOlderProcess(context);
+  await context.payments.tryRead(order);
+  const { status, debt } = await readRefund();
+  if (status === 'pending' && debt) await withdrawCall(context, request);
+  const after = await readRefund();
+  if (status === 'pending' && debt && after.debt?.state !== 'failed') {
+    const { state, next } = after.debt ?? {};
+    if (state === 'held' || (next?.do === 'nothing' && next.because === 'withdrawn')) return after;
+    throw refused(order, `Its call has ended meanwhile. ${stateInWords(order, after.debt)}`);
+  }
+  await context.decisions.record(order, (locked) => {
+    const failed = debtIn(locked, request);
+    if (failed?.state !== 'failed') throw refused(locked, stateInWords(locked, failed));
+    return { action: 'withdraw', refundId: after.refundId, ...by, amount: failed.left };
+  });
+  return readRefund();
+}
+
+async function withdrawCall(context: RouteContext, request: CallRequest): Promise<void> {
+  const { holds, payments, refunds } = context;
+  const { order, call, by } = request;
+  await recallHistories(refunds, await rowOf(context, request));
+  const hold = await holds.place(order, call, (locked) => {
+    if (locked.hold?.withdraws && isOwn(by, locked.hold)) return { keep: locked.hold };
+    if (locked.debt === undefined) throw request.notStuck();
+    const lifts = requireTakeover(request, locked.hold);
+    if (!locked.debt.actions.includes('withdraw') && !locked.hold?.withdraws)
+      throw refused(
+        order,
+        'The provider has this refund, pending or paid, so it cannot be withdrawn.',
+      );
+    return { add: { ...by, withdraws: true }, lifts };
+  });
+  if (!hold.withdraws) throw heldProblem(request, hold);
+  const { isUnreadable } = await payments.readForHolds(order);
+  // No worker reads such a payment again, so the hold would wait for ever.
+  if (isUnreadable && (await holds.lift(order, call, hold, by)))
+    throw refused(order, 'Its call is in flight. Try again in a few seconds.');
+}
+
+export interface Answers {
+  readonly paidBy: readonly string[];
+  readonly inAdditionTo: readonly string[];
+}
+
+/** @throws Problem unless each ID is one that the failed refund's `next` asks about. */
+export function decisionOf(
+  order: OrderRow,
+  request: CallRequest,
+  { paidBy, inAdditionTo }: Answers,
+): NewMoneyAction {
+  const refundId = request.call.sagaId;
+  const debt = debtIn(order, request);
+  if (!debt?.actions.includes('decide'))
+    throw refused(
+      order,
+      `No later refund raises a question about it. ${stateInWords(order, debt)}`,
+    );
+  const { questions = [] } = order.failedRefunds.find((one) => one.refundId === refundId) ?? {};
+  for (const [field, ids] of Object.entries({ paidBy, inAdditionTo })) {
+    const index = ids.findIndex((id) => !questions.some((one) => one.id === id));
+    if (index >= 0)
+      throw invalid(
+        `body/${field}/${index} is not a refund that this one asks about. Take the ids from its debt.next.about: ${questions.map(({ id }) => id).join(', ')}.`,
+      );
+  }
+
+  let { left } = debt;
+  const parts = questions
+    .filter(({ id }) => paidBy.includes(id))
+    .map(({ id, amount: unused }): Part => {
+      if (unused === 0)
+        throw refused(
+          order,
+          `All of ${id} pays other failed refunds. If this one is the same money, withdraw it.`,
+        );
+      const amount = Math.min(left, unused);
+      left -= amount;
+      return { id, amount };
+    });
+  return {
+    action: 'decide',
+    refundId,
+    ...request.by,
+    ...(parts.length > 0 && { paidBy: parts }),
+    ...(inAdditionTo.length > 0 && { inAdditionTo }),
+  };
+}

@@ -1,0 +1,82 @@
+/** What an order owes its customer, and what to do about it. Documents show these types as they are. */
+
+export const DEBT_STATES = ['open', 'stuck', 'held', 'failed', 'kept', 'closed'] as const;
+
+/** `refund` is a new refund, which names a failed one in `replaces`. `pay-outside` is a resolve with `paidOutside`. */
+export const DEBT_ACTIONS = [
+  'retry',
+  'resolve',
+  'pay-outside',
+  'refund',
+  'decide',
+  'withdraw',
+] as const;
+export type DebtAction = (typeof DEBT_ACTIONS)[number];
+
+export interface Debt {
+  /** Absent for the payment of an order that is not confirmed. */
+  readonly refundId?: string;
+  readonly state: (typeof DEBT_STATES)[number];
+  readonly amount: number;
+  readonly paidBy: readonly DebtPayment[];
+  /** What the customer is still owed. */
+  readonly left: number;
+  readonly next: Next;
+  readonly actions: readonly DebtAction[];
+  /** What `pay-outside` pays. If $10 is stuck and the dashboard shows $7, it is $3. */
+  readonly amountDue?: number;
+  /** The dashboard refunds that keep its call from being sent. */
+  readonly stop?: Stop;
+}
+
+export interface Stop {
+  readonly refunds: readonly string[];
+  /** What the customer has after a retry in addition to them: $19, if they have paid $9 of $10. */
+  readonly amountInAll: number;
+  /** `amountDue`, if they are other money. */
+  readonly amountDue: number;
+}
+
+export interface DebtPayment {
+  /** `word` is a refund at the provider that an operator has promised, and that the order has not seen. */
+  readonly kind: 'refund' | 'dispute' | 'outside' | 'word';
+  readonly id?: string;
+  readonly amount: number;
+}
+
+/** Why the order may not know of money that has gone back: a call got no response, a read failed, or no charge is known. */
+export type Doubt = 'call' | 'read' | 'charge';
+
+/** The later refunds that name no debt. One of them may be meant as this money. */
+interface Checked {
+  readonly checkFirst: readonly string[];
+}
+
+interface Payable extends Checked {
+  readonly amount: number;
+  readonly way: 'dashboard' | 'refund' | 'outside';
+  readonly doubt?: Doubt;
+}
+
+export type Next =
+  | {
+      readonly do: 'nothing';
+      readonly because: 'paid' | 'disputed' | 'replaced' | 'withdrawn';
+      readonly doubt?: Doubt;
+    }
+  | { readonly do: 'wait'; readonly because: 'call' | 'read' | 'pending' }
+  | ({ readonly do: 'retry' } & Checked)
+  | ({ readonly do: 'decide'; readonly about: readonly string[] } & Checked)
+  | ({ readonly do: 'pay' } & Payable)
+  | ({ readonly do: 'taken-on'; readonly who: string; readonly at: string } & Payable);
+
+/** Leaves out the payments of nothing. */
+export const paymentsOf = (...payments: readonly DebtPayment[]): DebtPayment[] =>
+  payments.filter(({ amount }) => amount > 0);
+
+/** Lists the actions whose condition holds, in their usual order. */
+export const actionsOf = (allowed: Partial<Record<DebtAction, boolean>>): DebtAction[] =>
+  DEBT_ACTIONS.filter((action) => allowed[action]);
+
+export const doubtField = (doubt: Doubt | undefined): { readonly doubt?: Doubt } =>
+  doubt ? { doubt } : {};

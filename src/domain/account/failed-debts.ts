@@ -1,0 +1,82 @@
+/** The debt of a refund that has failed, or was withdrawn. */
+import { draw, laterRefunds } from './books.ts';
+import type { Books } from './books.ts';
+import { actionsOf, doubtField, paymentsOf } from './debt.ts';
+import type { Debt, Next } from './debt.ts';
+import type { FailedRefund } from './failed-refunds.ts';
+import { totalOf } from './money-facts.ts';
+import type { OwnRefund } from './money-facts.ts';
+import { paymentsIn } from './refund-debts.ts';
+import type { Cover } from './resolve-covers.ts';
+import { termsOf } from './resolve-terms.ts';
+
+export const debtOfWithdrawn = ({ id, amount, isInDoubt }: OwnRefund): Debt => ({
+  refundId: id,
+  state: 'closed',
+  amount,
+  paidBy: [],
+  left: 0,
+  next: { do: 'nothing', because: 'withdrawn', ...doubtField(isInDoubt ? 'call' : undefined) },
+  actions: [],
+});
+
+export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
+  const { refund, refundId, amountOwed: left, replacedBy, questions } = failed;
+  const { order, money } = books;
+  const cover = money.covers.refunds.get(refund.id);
+  const settled = (order.settledRefunds ?? []).filter((one) => one.refundId === refundId);
+  const paidBy = paymentsOf(
+    ...(cover ? paymentsIn(cover) : []),
+    ...replacedBy.map((part) => ({ kind: 'refund', ...part }) as const),
+    { kind: 'outside', amount: totalOf(settled) },
+  );
+  const debt = { refundId, amount: refund.amount, paidBy, left };
+  if (left === 0) return { ...debt, state: 'closed', next: afterPayment(), actions: [] };
+
+  const about = questions.map(({ id }) => id);
+  const answered = (order.moneyActions ?? [])
+    .filter((one) => one.refundId === refundId)
+    .flatMap(({ inAdditionTo = [] }) => inAdditionTo);
+  const checkFirst = laterRefunds(books, new Date(refund.createdAt)).filter(
+    (id) => !about.includes(id) && !answered.includes(id),
+  );
+  const isClear = about.length === 0 && !mayBePaid(cover) && draw(books, left) === left;
+  return {
+    ...debt,
+    state: 'failed',
+    next: isClear
+      ? { do: 'pay', amount: left, way: 'refund', checkFirst }
+      : { do: 'decide', about, checkFirst },
+    actions: actionsOf({
+      refund: true,
+      'pay-outside': about.length === 0,
+      decide: about.length > 0,
+      withdraw: true,
+    }),
+    ...(about.length === 0 && { amountDue: left }),
+  };
+
+  function afterPayment(): Next {
+    const last = settled.at(-1);
+    if (last) {
+      const { amount, who, at } = last;
+      const doubt = doubtField(termsOf(last)?.isStale && 'read');
+      return { do: 'taken-on', amount, way: 'outside', checkFirst: [], ...doubt, who, at };
+    }
+    if (failed.isWithdrawn) return { do: 'nothing', because: 'withdrawn' };
+    const isDisputed = books.isDisputed && totalOf(paidBy) < refund.amount;
+    return { do: 'nothing', because: isDisputed ? 'disputed' : 'replaced' };
+  }
+}
+
+/**
+ * Whether the operator of an earlier resolve may have paid money that the order does not count. They took on $10 outside,
+ * and the call's own $10 then showed and failed. Or they were told to pay the $7 that a dispute of $3 had left.
+ */
+function mayBePaid(cover: Cover | undefined): boolean {
+  const terms = termsOf(cover?.resolve);
+  if (cover === undefined || terms === undefined || cover.byOperator > 0) return false;
+  if (terms.paidOutside) return true;
+  const disputed = terms.view?.dispute?.amount ?? Infinity;
+  return !terms.paidBy && cover.dispute === 'won' && disputed < (terms.view?.amountCharged ?? 0);
+}

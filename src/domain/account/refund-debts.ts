@@ -1,0 +1,133 @@
+/** The debt of an own refund that has not failed. */
+import { draw, laterRefunds, nothingLeft, takenOn } from './books.ts';
+import type { Books } from './books.ts';
+import { actionsOf, doubtField, paymentsOf } from './debt.ts';
+import type { Debt, DebtPayment, Doubt, Next } from './debt.ts';
+import { refundsThatStop } from './free-money.ts';
+import { dueOfResolve } from './held-resolves.ts';
+import type { Due } from './held-resolves.ts';
+import { isLive, refundUnder, totalOf } from './money-facts.ts';
+import type { Hold, OwnRefund } from './money-facts.ts';
+import type { Cover } from './resolve-covers.ts';
+import { isPaidOutside } from './resolve-terms.ts';
+
+export const WAIT_FOR_CALL: Next = { do: 'wait', because: 'call' };
+export const WAIT_FOR_READ: Next = { do: 'wait', because: 'read' };
+export const WAIT_FOR_PROVIDER: Next = { do: 'wait', because: 'pending' };
+
+export function debtOfRefund(books: Books, own: OwnRefund): Debt {
+  const { id: refundId, amount, state, resolve, hold } = own;
+  const cover = books.money.covers.refunds.get(refundId);
+  const closed = { refundId, state: 'closed', amount, left: 0, actions: [] } as const;
+  if (cover) return { ...closed, paidBy: paymentsIn(cover), next: afterResolve(books, own, cover) };
+  if (state === 'done' || own.status === 'succeeded')
+    return { ...closed, paidBy: [{ kind: 'refund', amount }], next: PAID };
+  if (state === 'stuck' && !resolve && !hold?.terms) return stuckDebt(books, own);
+
+  const sent = refundUnder(own.key, books.record?.view);
+  if (!sent && !resolve && !hold) draw(books, amount);
+  const next = own.isWaiting || sent?.status === 'pending' ? WAIT_FOR_PROVIDER : WAIT_FOR_CALL;
+  return { refundId, state: 'open', amount, paidBy: [], left: amount, next, actions: [] };
+}
+
+const PAID: Next = { do: 'nothing', because: 'paid' };
+
+export function paymentsIn(cover: Cover): DebtPayment[] {
+  const { resolve, parts, linked, disputed = 0, dispute, byOperator } = cover;
+  const refunds = [...new Set([...(parts ?? []), ...(linked ? [linked] : [])])].filter(isLive);
+  return paymentsOf(
+    ...refunds.map(({ id, amount }) => ({ kind: 'refund', id, amount }) as const),
+    { kind: 'dispute', amount: dispute === 'stands' ? disputed : 0 },
+    { kind: isPaidOutside(resolve) ? 'outside' : 'word', amount: byOperator },
+  );
+}
+
+function afterResolve(books: Books, own: OwnRefund, cover: Cover): Next {
+  const { linked, parts = [], dispute, byOperator } = cover;
+  const isPending = [...parts, linked].some((one) => one?.status === 'pending');
+  // The mirror is about to mark it as failed.
+  if (dispute === 'won' || (linked && !isLive(linked))) return WAIT_FOR_READ;
+  if (byOperator > 0 && !linked) {
+    const doubt = own.isInDoubt || own.state === 'unknown' ? 'call' : undefined;
+    return takenOn(books, cover, doubt, laterRefunds(books, own.createdAt));
+  }
+  if (isPending) return WAIT_FOR_PROVIDER;
+  if (dispute === 'stands') return { do: 'nothing', because: 'disputed' };
+  return linked ? PAID : nothingLeft(books);
+}
+
+function stuckDebt(books: Books, own: OwnRefund): Debt {
+  const { order, refunds, record, money, unused, isDisputed } = books;
+  const { id: refundId, amount, hold } = own;
+  const dueWith = (inAdditionTo?: readonly string[]): Due | undefined =>
+    dueOfResolve(order, refunds, record, refundId, inAdditionTo);
+  const due = dueWith() ?? { amount, isPaid: false };
+  const held = money.dues.get(refundId);
+  const sent = refundUnder(own.key, record?.view);
+  const isSent = sent ? isLive(sent) : own.isWaiting === true;
+  const stoppedBy = refundsThatStop(own, record, unused);
+  const ids = stoppedBy.map(({ id }) => id);
+  // A retry sends the whole refund or nothing. With $40 of $45 refunded, a stuck $10 does not fit.
+  const canRetry =
+    isSent || sent !== undefined || (!isDisputed && amount <= books.budget + (held?.amount ?? 0));
+  const canPayOutside = due.amount > 0 && !due.isPending && !isSent;
+  const paidBy = paymentsOf(
+    { kind: 'refund', ...(sent && { id: sent.id }), amount: isSent ? amount : 0 },
+    ...(held?.paidBy?.refunds ?? []).map((part) => ({ kind: 'refund', ...part }) as const),
+    { kind: 'dispute', amount: held?.paidBy?.disputed ?? 0 },
+  );
+  const checkFirst = laterRefunds(books, own.createdAt);
+  return {
+    refundId,
+    state: hold ? 'held' : 'stuck',
+    amount,
+    paidBy,
+    left: Math.max(0, amount - totalOf(paidBy)),
+    next: nextOf(),
+    actions: actionsOf({
+      retry: canRetry,
+      resolve: !hold,
+      'pay-outside': canPayOutside,
+      withdraw: !isSent && !hold?.withdraws,
+    }),
+    ...(canPayOutside && { amountDue: due.amount }),
+    ...(ids.length > 0 && {
+      stop: {
+        refunds: ids,
+        amountInAll: stoppedBy.reduce((sum, one) => sum + unused(one), amount),
+        amountDue: dueWith(ids)?.amount ?? 0,
+      },
+    }),
+  };
+
+  function nextOf(): Next {
+    if (isSent && sent?.status !== 'succeeded') return WAIT_FOR_PROVIDER;
+    if (hold?.withdraws) return WAIT_FOR_READ;
+    if (hold) return whileHeld(books, hold, due, checkFirst);
+    if (isSent) return { do: 'retry', checkFirst: [] };
+    if (isDisputed && due.amount === 0) return { do: 'nothing', because: 'disputed' };
+    if (ids.length > 0 || !canRetry) {
+      const dispute = isDisputed && money.dispute ? [money.dispute.id] : [];
+      return { do: 'decide', about: [...ids, ...dispute], checkFirst };
+    }
+    draw(books, amount);
+    return { do: 'retry', checkFirst };
+  }
+}
+
+/** The provider refunds no disputed payment. If $3 is disputed, the other $7 of a held $10 goes outside. */
+export function whileHeld(
+  { isDisputed }: Books,
+  hold: Hold,
+  { amount, isPending }: Due,
+  checkFirst: readonly string[] = [],
+): Next {
+  if (hold.amountDue === undefined) return WAIT_FOR_CALL;
+  if (isPending && (amount === 0 || isDisputed)) return WAIT_FOR_PROVIDER;
+  if (amount === 0) return WAIT_FOR_READ;
+  const way = isDisputed ? 'outside' : 'dashboard';
+  return { do: 'pay', amount, way, checkFirst, ...doubtField(doubtOf(hold)) };
+}
+
+const doubtOf = ({ outcomeUnknown, paymentUnread }: Hold): Doubt | undefined =>
+  (outcomeUnknown && 'call') ?? (paymentUnread && 'read');

@@ -1,0 +1,112 @@
+/** Stores what operators say about money that no call is returning. No workflow and no history has any of it. */
+import type { FastifyBaseLogger } from 'fastify';
+import { termsFor } from '../../domain/account/index.ts';
+import type { SettledRefund } from '../../domain/account/index.ts';
+import type { TemporalUi } from '../documents.ts';
+import { documentOfPart, refundDocuments } from '../refund-documents.ts';
+import { addMoneyAction } from '../store/money-actions.ts';
+import type { NewMoneyAction } from '../store/money-actions.ts';
+import type { OrderRow } from '../store/order-rows.ts';
+import type { MirrorState, NewEvent } from '../store/payments.ts';
+import type { RefundStore } from '../store/refunds.ts';
+import type { Resolver } from './held-resolves.ts';
+import { settledEvent } from './money-events.ts';
+import type { PaymentMirror } from './payment-mirror.ts';
+
+/** Gets the order under its lock. If it throws, nothing is stored. */
+type Check<Result> = (order: OrderRow) => Result;
+
+export type MoneyDecisions = ReturnType<typeof createMoneyDecisions>;
+
+export function createMoneyDecisions(
+  mirror: PaymentMirror,
+  refundStore: RefundStore,
+  ui: TemporalUi,
+  logger: FastifyBaseLogger,
+) {
+  return {
+    /** Records that an operator returns `money-kept` by other means. */
+    async settleKept(
+      known: OrderRow,
+      by: Resolver,
+      { isStale, paidOutside }: { readonly isStale: boolean; readonly paidOutside: boolean },
+      amountOf: Check<number>,
+    ): Promise<void> {
+      await mirror.change(known, (_tx, { order, now }) => {
+        const amount = amountOf(order);
+        const { payment } = order;
+        if (payment === null) throw new Error(`The order ${order.id} has no payment to settle.`);
+        const settlement = {
+          action: 'resolve',
+          ...by,
+          terms: termsFor(payment, isStale, paidOutside),
+          at: now.toISOString(),
+          amount,
+        } as const;
+        logSettlement(order, amount, by);
+        return Promise.resolve({ ...payment, settlements: [...payment.settlements, settlement] });
+      });
+    },
+
+    /** Records that an operator returns what a failed refund still owes outside the provider. */
+    async settleRefund(
+      known: OrderRow,
+      by: Resolver,
+      isStale: boolean,
+      partOf: Check<Pick<SettledRefund, 'refundId' | 'amount' | 'isPart'>>,
+    ): Promise<void> {
+      await mirror.change(
+        known,
+        async (tx, { order, now }) => {
+          const part = partOf(order);
+          const terms = termsFor(order.payment, isStale, true);
+          const settled = {
+            action: 'resolve',
+            ...by,
+            terms,
+            at: now.toISOString(),
+            ...part,
+          } as const;
+          await refundStore.addSettled(tx, order.tenant, order.id, settled);
+          logSettlement(order, part.amount, by);
+          return undefined;
+        },
+        eventOfLastSettlement,
+      );
+    },
+
+    /** Records a decision, an acknowledgement, or the withdrawal of a failed refund. */
+    async record(known: OrderRow, actionOf: Check<NewMoneyAction>): Promise<void> {
+      await mirror.change(known, async (tx, { order }) => {
+        const action = actionOf(order);
+        await addMoneyAction(tx, order.id, action);
+        const { refundId, operator, paidBy, inAdditionTo } = action;
+        logger.info(
+          { orderId: order.id, refundId, action: action.action, operator, paidBy, inAdditionTo },
+          'an operator decides about money',
+        );
+        return undefined;
+      });
+      // What holds have due may have changed.
+      if (known.payment) await mirror.store.requestRead(known.id);
+    },
+  };
+
+  function eventOfLastSettlement({ order, refunds, now }: MirrorState): NewEvent {
+    const settled = order.settledRefunds.at(-1);
+    const data = settled?.isPart
+      ? documentOfPart(order, settled)
+      : refundDocuments(ui, order, refunds).find(({ refundId }) => refundId === settled?.refundId);
+    if (data === undefined) throw new Error(`The settled refund of ${order.id} is gone.`);
+    return settledEvent(data, now);
+  }
+
+  /** After a restore, the log is its only record. */
+  function logSettlement(
+    { id: orderId }: OrderRow,
+    amountMinor: number,
+    { operator }: Resolver,
+  ): void {
+    logger.info({ orderId, amountMinor, operator }, 'an operator settles money by other means');
+  }
+}
