@@ -8,14 +8,12 @@ import { withJson } from './command.ts';
 import type { Run } from './command.ts';
 import { EXIT_CODES_HELP } from './exit-codes.ts';
 import type { ExplainOptions } from './explain/explain.ts';
+import { addAction, liftHoldOption, withResolveOptions } from './orders/action-options.ts';
+import { addDecisionCommands } from './orders/decision-commands.ts';
 import { retry, retryOrResolve } from './orders/ops.ts';
 import type { RetryOptions } from './orders/ops.ts';
-import {
-  addStuckRefundCommands,
-  liftHoldOption,
-  paidOutsideOption,
-} from './orders/refund-commands.ts';
-import type { OperatorAction } from './orders/shop.ts';
+import { addStuckRefundCommands } from './orders/refund-commands.ts';
+import type { Resolve } from './orders/shop.ts';
 import { stepParser } from './step-argument.ts';
 import { addStockCommands } from './stock/command.ts';
 
@@ -79,15 +77,12 @@ ${EXIT_CODES_HELP}`,
 
   const ops = program
     .command('ops')
-    .description('Retry or resolve stuck compensations and refunds, with an operator’s token.');
-  const addAction = (action: 'retry' | 'resolve', description: string, examples: string): Command =>
-    withJson(ops.command(action))
-      .description(description)
-      .requiredOption('--why <text>', 'the reason, stored with the order')
-      .option('--who <name>', 'stored beside the name of the token')
-      .addHelpText('after', `\n${examples}`);
+    .description(
+      'Settle stuck compensations and stuck or failed refunds, with an operator’s token.',
+    );
 
   addAction(
+    ops,
     'retry',
     'Retry a stuck compensation now, or all stuck compensations of a step. Fix the cause first.',
     `Examples:
@@ -114,25 +109,26 @@ After ctrl-c, run the same command to retry those that are still stuck.`,
       run(options, (context) => retry(context, order, step, options)),
     );
 
-  addAction(
+  const resolve = addAction(
+    ops,
     'resolve',
     'Stop retrying a stuck compensation, or clear money-kept, to settle it by other means.',
     `${BEFORE_RESOLVE}
 
 Example:
-  npx order-saga ops resolve ORD-0190… payment --who ada --paid-outside --why "bank transfer"`,
-  )
-    .addOption(paidOutsideOption())
-    .addOption(liftHoldOption())
+  npx order-saga ops resolve ORD-0190… payment --who ada --paid-outside --amount 4500 --why "bank transfer"`,
+  );
+  withResolveOptions(resolve)
     .argument('<order>', 'an order id, ORD-…')
     .addArgument(
       new Argument('<step>', 'the step whose compensation is stuck')
         .choices(STEPS_WITH_COMPENSATION)
         .argParser(parseStep),
     )
-    .action((order: string, step: StepName, options: OperatorAction) =>
+    .action((order: string, step: StepName, options: Resolve) =>
       run(options, (context) => retryOrResolve(context, 'resolve', order, step, options)),
     );
 
   addStuckRefundCommands(ops, run);
+  addDecisionCommands(ops, run);
 }

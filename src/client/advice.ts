@@ -86,12 +86,10 @@ export const returnedAdvice = (
 
 /** What to do about the provider's state of an order's money. */
 export const moneyAdvice = ({
-  amountKept,
   currency,
   dispute,
   returnedRefunds = [],
 }: OrderMoney): readonly string[] => [
-  ...(amountKept ? [keptAdvice(amountKept, currency)] : []),
   ...(dispute ? [disputeAdvice(dispute, currency)] : []),
   ...returnedRefunds.map((one) => returnedAdvice(one, currency)),
 ];

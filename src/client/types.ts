@@ -32,7 +32,7 @@ export type NextAction = NonNullable<Order['nextAction']>;
 export type PlaceParams = Params<OrderBody>;
 
 export type RefundParams = Params<Omit<RefundBody, 'amount'>> & {
-  /** Minor units, or `'all'` for all that remains. With `items`, the API rejects `'all'`. */
+  /** Minor units, or `'all'` for all that remains. With `replaces`, that is what the failed refund still owes. With `items`, the API rejects `'all'`. */
   readonly amount: number | 'all';
 };
 

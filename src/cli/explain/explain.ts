@@ -5,9 +5,10 @@ import { countsInWords, countsOf } from '../evidence/counts.ts';
 import { investigate } from '../evidence/investigate.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
+import { orderHints } from '../orders/order-hints.ts';
 import { plain } from '../terminal.ts';
 import { USES } from '../used-settings.ts';
-import { evidenceLines } from './show.ts';
+import { evidenceLines, factsOf } from './show.ts';
 
 export interface ExplainOptions {
   /** The tenant that used the key. Default: the token's tenant. */
@@ -42,6 +43,7 @@ export async function explain(
         ? paint('green', counts)
         : paint('red', `${counts}: ${contradictions.length} contradictions`),
     );
+    for (const hint of orderHints(factsOf(evidence))) terminal.note(hint);
   }
   return isSound ? EXIT.done : EXIT.checkFailed;
 }

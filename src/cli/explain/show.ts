@@ -1,6 +1,6 @@
 import { moneyAdvice } from '../../client/advice.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
-import { actionOf, actorOf, money, stateOf, verbsOf } from '../../client/order.ts';
+import { actionOf, money, stateOf, verbsOf } from '../../client/order.ts';
 import { moneyStatement } from '../../domain/account/index.ts';
 import { isAddedStep } from '../../domain/added-steps.ts';
 import { unitsInWords } from '../../domain/items.ts';
@@ -24,28 +24,36 @@ import type {
 } from '../evidence/evidence.ts';
 import { ledgerLines } from '../evidence/ledger-lines.ts';
 import { refundStep } from '../evidence/refund-contradictions.ts';
+import { byLine, overpaidLines } from '../orders/account-text.ts';
 import {
   compensationAdvice,
   detailLines,
   errorLines,
   paintedStatus,
+  paymentActionLines,
   workflowErrorLines,
 } from '../orders/order-text.ts';
 import {
+  debtLines,
   paintedRefundStatus,
-  refundAdvice,
+  refundStepAdvice,
   refundLines as listedRefundLines,
 } from '../orders/refund-text.ts';
 import { indented, plain, table } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
 
+/** The documents that the API would return. */
+export function factsOf({ order, refunds }: Evidence): OrderFacts {
+  const ui = { namespace: '', temporalUiUrl: undefined };
+  return { order: documentOfRow(ui, order), refunds: refundDocuments(ui, order, refunds) };
+}
+
 /** An order's records as text, from the idempotency record to the refunds. */
 export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly string[] {
   const { paint } = terminal;
   const { order, others, refunds } = evidence;
-  const ui = { namespace: '', temporalUiUrl: undefined };
-  const [document, listed] = [documentOfRow(ui, order), refundDocuments(ui, order, refunds)];
-  const facts = { order: document, refunds: listed };
+  const facts = factsOf(evidence);
+  const { order: document, refunds: listed } = facts;
   const atProvider = listed.filter(({ refundId }) => !refunds.some(({ id }) => id === refundId));
   const added = document.steps.filter(({ name }) => isAddedStep(name));
   const head = (title: string): string => paint('bold', title);
@@ -68,6 +76,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
         ? [moneyStatement(document, listed), ...moneyAdvice(document)].map(plain)
         : [],
     ),
+    ...indented([...paymentActionLines(document), ...overpaidLines(document)].map(plain)),
     ...indented(
       others.map(
         (other) => `another order of this key: ${other.id}, ${paintedStatus(terminal, other)}`,
@@ -83,7 +92,7 @@ export function evidenceLines(terminal: Terminal, evidence: Evidence): readonly 
     ...indented(added.flatMap((step) => addedStepLines(step, facts)).map(plain)),
     ...(listed.length > 0 ? [head('Refunds')] : []),
     ...indented(refunds.flatMap((refund) => refundLines(terminal, evidence, refund, facts))),
-    ...indented(listedRefundLines(terminal, atProvider, facts)),
+    ...indented(listedRefundLines(terminal, atProvider, [document])),
   ];
 }
 
@@ -134,7 +143,7 @@ function stepLines(
   const { run, compensate } = verbsOf(steps.map(documentOfStep), name);
   const service = services[name];
   const shown = facts.order.steps.find((step) => step.name === name);
-  const advice = shown && compensationAdvice(shown, facts);
+  const advice = shown && compensationAdvice(shown, facts.order);
   return [
     ...table([
       callRow(service, run, stateOf(record), key),
@@ -155,7 +164,7 @@ function addedStepLines(step: StepDocument, facts: OrderFacts): readonly string[
     ]),
     ...detailLines(step),
     ...errorLines(step),
-    ...operatorLines(step, compensationAdvice(step, facts)),
+    ...operatorLines(step, compensationAdvice(step, facts.order)),
   ];
 }
 
@@ -169,9 +178,7 @@ const callRow = (
 /** What operators did about a call, and what is left for them to do. */
 function operatorLines(step: StepRecord, advice: string | undefined): readonly string[] {
   return [
-    ...(step.interventions ?? []).map(
-      (one) => `${actionOf(documentOfAction(one))} at ${one.at} by ${actorOf(one)}: ${one.why}`,
-    ),
+    ...(step.interventions ?? []).map((one) => byLine(actionOf(documentOfAction(one)), one)),
     ...(advice === undefined ? [] : [`${step.name}: ${advice}`]),
   ];
 }
@@ -208,7 +215,7 @@ function refundLines(
   const shown = facts.refunds.find(({ refundId }) => refundId === refund.id);
   const adviceOf = ({ name }: StepRecord): string | undefined => {
     const step = shown?.steps.find((one) => one.name === name);
-    return shown && step && refundAdvice(step, shown);
+    return shown && step && refundStepAdvice(step, shown);
   };
   const { amountMinor, currency } = refund.input;
   const status = paintedRefundStatus(terminal, {
@@ -227,8 +234,10 @@ function refundLines(
         ? [callRow(inventory, 'Restock', restocked.state, restocked.key)]
         : []),
     ]),
+    ...(shown?.replaces ? [`replaces ${shown.replaces}`] : []),
     ...(refund.items.length > 0 ? [`items: ${plain(unitsInWords(refund.items))}`] : []),
     ...[repaid, restocked].flatMap((step) => operatorLines(step, adviceOf(step))),
+    ...(shown ? debtLines(shown, facts.order) : []),
   ];
   return [
     `${refund.id}  ${money(amountMinor, currency)}  ${status}${later}`,

@@ -1,4 +1,3 @@
-import { moneyAdvice } from '../../client/advice.ts';
 import { slugOf } from '../../client/errors.ts';
 import type { ApiResponse } from '../../client/index.ts';
 import { compensationInstruction } from '../../client/instructions.ts';
@@ -7,9 +6,16 @@ import type { StepName } from '../../workflows/order-saga.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { printInstruction } from './after-resolve.ts';
-import { apiFor, ask, asRejection, listedOrders, requireOperator } from './shop.ts';
-import type { Api, AskOptions, OperatorAction } from './shop.ts';
+import { printOutcome, toldOfCall, toldOfDebt, wordsFor } from './after-action.ts';
+import {
+  apiFor,
+  ask,
+  asRejection,
+  listedOrders,
+  requireOperator,
+  requireOutsideForAmount,
+} from './shop.ts';
+import type { Api, AskOptions, OperatorAction, Resolve } from './shop.ts';
 
 export interface RetryOptions extends OperatorAction {
   /** Retries this step's stuck compensations in all orders. */
@@ -44,9 +50,10 @@ export async function retryOrResolve(
   action: 'retry' | 'resolve',
   orderId: string,
   step: StepName,
-  details: OperatorAction,
+  details: Resolve,
 ): Promise<ExitCode> {
   const { terminal } = context;
+  requireOutsideForAmount(details);
   const api = await apiFor(context, 'operator');
   const accepted = await sendAction(api, action, orderId, step, details);
   if (terminal.json) terminal.out(JSON.stringify(accepted));
@@ -55,11 +62,11 @@ export async function retryOrResolve(
     terminal.note(`Next: npx order-saga watch ${orderId} --operator`);
   } else {
     terminal.out(`${orderId}: the resolve of the ${step} compensation is stored.`);
-    await printInstruction(api, orderId, (facts) => {
-      const resolved = facts.order.steps.find(({ name }) => name === step);
-      return (
-        (resolved && compensationInstruction(resolved, facts.order)) ?? moneyAdvice(facts.order)[0]
-      );
+    await printOutcome(api, orderId, ({ order }) => {
+      const resolved = order.steps.find(({ name }) => name === step);
+      return resolved && step !== 'payment'
+        ? toldOfCall(resolved.compensationState, compensationInstruction(resolved, order))
+        : toldOfDebt(order, undefined, wordsFor(details, resolved));
     });
   }
   return EXIT.done;
@@ -118,7 +125,7 @@ const sendAction = (
   action: 'retry' | 'resolve',
   orderId: string,
   step: StepName,
-  { who, why, paidOutside, liftHold }: OperatorAction,
+  { who, why, paidOutside, amount, liftHold }: Resolve,
   how?: AskOptions,
 ): Promise<ApiResponse['json']> =>
   ask(
@@ -127,7 +134,7 @@ const sendAction = (
       shop.request(`${orderPath(orderId)}/undo/${action}`, {
         ...options,
         method: 'POST',
-        body: { step, why, who, paidOutside, liftHold },
+        body: { step, why, who, paidOutside, amount, liftHold },
       }),
     how,
   );

@@ -1,12 +1,5 @@
-import {
-  partialPaymentAdvice,
-  moneyAdvice,
-  overdueAdvice,
-  stoppedAdvice,
-  whyStuck,
-} from '../../client/advice.ts';
+import { moneyAdvice, overdueAdvice, stoppedAdvice, whyStuck } from '../../client/advice.ts';
 import { compensationInstruction, hasResolve } from '../../client/instructions.ts';
-import type { OrderFacts } from '../../client/instructions.ts';
 import {
   actionOf,
   actorOf,
@@ -26,7 +19,7 @@ import type { SagaStatus } from '../../saga/model/index.ts';
 import { hasCompensation } from '../../workflows/order-saga.ts';
 import { indented, plain, table } from '../terminal.ts';
 import type { Style, Terminal } from '../terminal.ts';
-import { keptHints } from './order-hints.ts';
+import { moneyActionLines, overpaidLines } from './account-text.ts';
 import { refundLines } from './refund-text.ts';
 
 const COLOURS: Readonly<Record<SagaStatus, Style>> = {
@@ -57,11 +50,10 @@ export function orderLines(
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
     order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
-    order.steps.flatMap((step) => adviceLines(step, { order, refunds })),
-    refundLines(terminal, refunds, { order, refunds }),
-    [moneyStatement(order, refunds), ...moneyAdvice(order), ...keptHints({ order, refunds })].map(
-      plain,
-    ),
+    paymentActionLines(order).map(plain),
+    order.steps.flatMap((step) => adviceLines(step, order)),
+    refundLines(terminal, refunds, [order]),
+    [moneyStatement(order, refunds), ...moneyAdvice(order), ...overpaidLines(order)].map(plain),
     nextLines(order),
   ].filter((lines) => lines.length > 0);
   return [
@@ -110,7 +102,7 @@ function factsOf(order: OrderDocument): readonly (readonly string[])[] {
 }
 
 function stepRows(step: StepDocument): readonly (readonly string[])[] {
-  const { name, compensationState, compensationKey, compensationOutcome = '', hold } = step;
+  const { name, compensationState, compensationKey, compensationOutcome = '' } = step;
   return [
     [name, stateOf(step), step.key, callsOf(step.attempts)],
     ...(hasCompensation(name)
@@ -122,7 +114,6 @@ function stepRows(step: StepDocument): readonly (readonly string[])[] {
       `${actorOf(one)}: ${one.why}`,
       one.at,
     ]),
-    ...(hold ? [['', 'held', `${actorOf(hold)}: ${hold.why}`, hold.at]] : []),
   ];
 }
 
@@ -144,15 +135,23 @@ export const errorLines = ({
 export const workflowErrorLines = (error: string | undefined): readonly string[] =>
   error === undefined ? [] : [`workflow error: ${plain(error)}`];
 
-/** What an operator must know about a step's compensation, if anything. */
-export function compensationAdvice(step: StepDocument, facts: OrderFacts): string | undefined {
-  if (step.compensationState !== 'stuck' || hasResolve(step) || step.hold)
-    return compensationInstruction(step, facts.order);
-  return partialPaymentAdvice(step, facts.order) ?? whyStuck(step.name, step.compensationLastError);
+/** What operators have said about the order's payment, or about the whole order. */
+export const paymentActionLines = (order: OrderDocument): string[] =>
+  moneyActionLines(order, undefined, order.steps.find(({ hold }) => hold)?.hold);
+
+/** Why a step's compensation is stuck, and what to do about it. Undefined if it needs no operator. */
+export function compensationAdvice(step: StepDocument, order: OrderDocument): string | undefined {
+  const { name, compensationState, compensationLastError, hold } = step;
+  const isStuck = compensationState === 'stuck' && !hasResolve(step) && !hold;
+  const sentences = [
+    isStuck && whyStuck(name, compensationLastError),
+    compensationInstruction(step, order),
+  ].filter(Boolean);
+  return sentences.length > 0 ? sentences.join(' ') : undefined;
 }
 
-function adviceLines(step: StepDocument, facts: OrderFacts): readonly string[] {
-  const advice = compensationAdvice(step, facts);
+function adviceLines(step: StepDocument, order: OrderDocument): readonly string[] {
+  const advice = compensationAdvice(step, order);
   return advice === undefined ? [] : [plain(`${step.name} compensation: ${advice}`)];
 }
 

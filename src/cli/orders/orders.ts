@@ -9,9 +9,8 @@ import type { ExitCode } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
 import { cancelAll } from './cancel-all.ts';
 import type { CancelAllOptions } from './cancel-all.ts';
-import { stuckCompensationHints } from './order-hints.ts';
+import { orderHints } from './order-hints.ts';
 import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.ts';
-import { retryRefundHints } from './refund-text.ts';
 import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
 import type { AsOperator } from './shop.ts';
 
@@ -29,8 +28,7 @@ export async function status(
     : await ask(api, (shop, limits) => shop.refunds.list(orderId, limits));
   if (terminal.json) terminal.out(JSON.stringify(order));
   else for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
-  for (const hint of refunds.flatMap(retryRefundHints)) terminal.note(hint);
-  for (const hint of stuckCompensationHints({ order, refunds })) terminal.note(hint);
+  for (const hint of orderHints({ order, refunds })) terminal.note(hint);
   return EXIT.done;
 }
 

@@ -6,8 +6,17 @@ import { collectItems, minorUnits } from '../arguments.ts';
 import { operatorOption, withJson, withKey } from '../command.ts';
 import type { Run } from '../command.ts';
 import { EXIT_CODES_HELP } from '../exit-codes.ts';
-import { listRefunds, listStuckRefunds, refund, settleRefund } from './refunds.ts';
-import type { RefundActionOptions, RefundOptions } from './refunds.ts';
+import {
+  addAction,
+  idsOption,
+  liftHoldOption,
+  withRefundArguments,
+  withResolveOptions,
+} from './action-options.ts';
+import { resolveRefund } from './refund-actions.ts';
+import type { RefundActionOptions } from './refund-actions.ts';
+import { listRefunds, listStuckRefunds, refund } from './refunds.ts';
+import type { RefundOptions } from './refunds.ts';
 import { retryRefunds } from './retry-refunds.ts';
 import type { RetryRefundOptions } from './retry-refunds.ts';
 import type { AsOperator } from './shop.ts';
@@ -18,6 +27,10 @@ export function addRefundCommands(program: Command, run: Run): void {
     .argument('<order>', 'an order id, ORD-…')
     .description('Refund a confirmed order, fully or partly. The same key is the same refund.')
     .option('-a, --amount <n>', 'in minor units; default: all that remains', minorUnits(0))
+    .option(
+      '--replaces <refund>',
+      'the failed refund that this one pays; the amount defaults to what that still owes',
+    )
     .option('-r, --reason <text>', 'stored with the refund')
     .option(
       '--restock',
@@ -40,8 +53,10 @@ Examples:
   npx order-saga refund ORD-0190… --amount 300 --reason "damaged" --key return-17
   npx order-saga refund ORD-0190… --restock --operator --who ada
   npx order-saga refund ORD-0190… --amount 800 --item BOOK=1
+  npx order-saga refund ORD-0190… --replaces REF-5c1e…
 
 If no response came, run the same command with the same key. A new key makes a second refund.
+To pay a failed refund, use a new key and --replaces. Without that flag it stays owed until an operator decides.
 ${EXIT_CODES_HELP}`,
     )
     .action((order: string, options: RefundOptions) =>
@@ -58,17 +73,8 @@ ${EXIT_CODES_HELP}`,
     );
 }
 
-export const paidOutsideOption = (): Option =>
-  new Option(
-    '--paid-outside',
-    'you return the money outside the provider, such as by bank transfer',
-  );
-
-export const liftHoldOption = (): Option =>
-  new Option(
-    '--lift-hold',
-    'act on a call that a resolve holds; first ask the operator of that resolve',
-  );
+const stepOption = (): Option =>
+  new Option('--step <step>', 'default: the stuck step').choices(Object.keys(refundSaga.steps));
 
 /** The subcommands of `ops`. */
 export function addStuckRefundCommands(ops: Command, run: Run): void {
@@ -76,19 +82,8 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
     .description('List the refunds of all tenants that need an operator, oldest first.')
     .action((options: object) => run(options, listStuckRefunds));
 
-  const addAction = (name: string, description: string, help: string): Command =>
-    withJson(ops.command(name))
-      .description(description)
-      .addOption(
-        new Option('--step <step>', 'default: the stuck step').choices(
-          Object.keys(refundSaga.steps),
-        ),
-      )
-      .requiredOption('--why <text>', 'the reason, stored with the refund')
-      .option('--who <name>', 'stored beside the name of the token')
-      .addHelpText('after', `\n${help}`);
-
   addAction(
+    ops,
     'retry-refund',
     'Repeat a stuck refund now, under the same key.',
     `Examples:
@@ -97,34 +92,38 @@ export function addStuckRefundCommands(ops: Command, run: Run): void {
   )
     .argument('[order]', 'an order id, ORD-…')
     .argument('[refund]', 'a refund id, REF-…')
+    .addOption(stepOption())
     .option(
       '--all',
-      'retry every stuck refund, for all tenants, except possible duplicates and held ones',
+      'retry every stuck refund, for all tenants, except held ones and those that another refund may have paid',
     )
     .addOption(liftHoldOption())
-    .option(
-      '--in-addition-to <id>',
-      'pay it although someone has made this refund at the provider; may be repeated',
-      (id: string, earlier: string[] | undefined) => [...(earlier ?? []), id],
+    .addOption(
+      idsOption('--in-addition-to', 'pay it although someone has made this refund at the provider'),
     )
     .action(
       (orderId: string | undefined, refundId: string | undefined, options: RetryRefundOptions) =>
         run(options, (context) => retryRefunds(context, orderId, refundId, options)),
     );
 
-  addAction(
+  const resolve = addAction(
+    ops,
     'resolve-refund',
     'Stop retrying a stuck refund or restock, to settle it by other means. With --paid-outside, it also settles a refund that has failed.',
     `${BEFORE_RESOLVE}
 
-Example:
-  npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --step refund --who ada --paid-outside --why "bank transfer"`,
-  )
-    .addOption(paidOutsideOption())
-    .addOption(liftHoldOption())
-    .argument('<order>', 'an order id, ORD-…')
-    .argument('<refund>', 'a refund id, REF-…')
+Refunds that were made at the provider since the request count as this refund's money, unless --in-addition-to names
+them. If less than the whole refund is then due, --paid-outside needs --amount. "status" prints the commands.
+
+Examples:
+  npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --step refund --who ada --paid-outside --why "bank transfer"
+  npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --paid-outside --amount 300 --why "the rest, by bank transfer"
+  npx order-saga ops resolve-refund ORD-0190… REF-5c1e… --in-addition-to re_3Nx… --why "that refund was goodwill"`,
+  );
+  withResolveOptions(withRefundArguments(resolve))
+    .addOption(stepOption())
+    .addOption(idsOption('--in-addition-to', 'this refund at the provider is other money'))
     .action((orderId: string, refundId: string, options: RefundActionOptions) =>
-      run(options, (context) => settleRefund(context, 'resolve', { orderId, refundId }, options)),
+      run(options, (context) => resolveRefund(context, { orderId, refundId }, options)),
     );
 }

@@ -1,12 +1,12 @@
 import { whyStuck } from '../../client/advice.ts';
 import { hasResolve, refundInstruction } from '../../client/instructions.ts';
-import type { OrderFacts } from '../../client/instructions.ts';
 import { actionOf, actorOf, money } from '../../client/order.ts';
+import { instructionOf } from '../../domain/account/index.ts';
 import { unitsInWords } from '../../domain/items.ts';
-import type { RefundDocument, StepDocument } from '../../orders/documents.ts';
-import { shellWord } from '../../util/shell-word.ts';
+import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
 import { plain, table } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
+import { byLine, moneyActionLines } from './account-text.ts';
 
 const COLOURS = { pending: 'cyan', succeeded: 'green', failed: 'red' } as const;
 
@@ -23,16 +23,17 @@ export function paintedRefundStatus(
 /**
  * One line for each refund, with its details indented below it.
  *
- * @param facts the facts of the refunds' order. Without them, each line names its own order.
+ * @param orders the refunds' orders, as far as they are known.
  */
 export function refundLines(
   terminal: Terminal,
   refunds: readonly RefundDocument[],
-  facts?: OrderFacts,
+  orders: readonly OrderDocument[],
+  { namesOrder = false } = {},
 ): readonly string[] {
   const heads = table(
     refunds.map((refund) => [
-      ...(facts ? [] : [refund.orderId]),
+      ...(namesOrder ? [refund.orderId] : []),
       refund.refundId,
       paintedRefundStatus(terminal, refund),
       money(refund.amount, refund.currency),
@@ -41,84 +42,72 @@ export function refundLines(
   );
   return refunds.flatMap((refund, index) => [
     heads[index] ?? '',
-    ...detailsOf(refund).map((line) => `  ${plain(line)}`),
+    ...detailsOf(
+      refund,
+      orders.find(({ orderId }) => orderId === refund.orderId),
+    ).map((line) => `  ${plain(line)}`),
   ]);
 }
 
-function detailsOf(refund: RefundDocument): string[] {
-  const { origin, reason, pendingReason, warning, failureCode, who, operator } = refund;
+function detailsOf(refund: RefundDocument, order: OrderDocument | undefined): string[] {
+  const { origin, reason, pendingReason, replaces, failureCode, who, operator } = refund;
   const { items, steps } = refund;
   const actor = who ?? operator;
   return [
     origin === 'provider' && `made at the provider: ${refund.providerRefundId ?? ''}`,
     origin === 'api' && steps.length === 0 && reason && 'made by the compensation',
     pendingReason && `pending at the provider: ${pendingReason}`,
+    replaces && `replaces ${replaces}`,
     reason && `reason: ${reason}`,
     actor && `requested by ${actorOf({ who: actor, operator: operator ?? actor })}`,
     items.length > 0 && `items: ${unitsInWords(items)}`,
     failureCode && `failure code: ${failureCode}`,
     ...steps.flatMap((step) => stepDetailsOf(step, refund)),
-    steps.length === 0 && warning,
+    ...debtLines(refund, order),
   ].filter((line): line is string => Boolean(line));
 }
 
 function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | undefined)[] {
-  const { name, state, lastError, interventions = [], hold } = step;
-  const advice = refundAdvice(step, refund);
-  const isNotable = name === 'restock' || interventions.length > 0 || advice !== undefined;
+  const { name, state, lastError, interventions = [] } = step;
+  const advice = refundStepAdvice(step, refund);
+  const isNotable =
+    name === 'restock' ||
+    interventions.length > 0 ||
+    ['stuck', 'resolved', 'unknown'].includes(state);
   return [
     isNotable ? `${name}: ${state}` : undefined,
     lastError && `last error of ${name}: ${lastError}`,
-    ...interventions.map((one) => `${actionOf(one)} at ${one.at} by ${actorOf(one)}: ${one.why}`),
-    hold && holdLine(hold),
-    advice,
+    ...interventions.map((one) => byLine(actionOf(one), one)),
+    advice === lastError ? undefined : advice,
   ];
 }
 
-const holdLine = (hold: NonNullable<StepDocument['hold']>): string =>
-  `held by a resolve at ${hold.at} by ${actorOf(hold)}: ${hold.why}`;
+/** What operators have said about a refund's money, and what to do about it next. */
+export function debtLines(refund: RefundDocument, order: OrderDocument | undefined): string[] {
+  const { refundId, debt, warning, currency, steps } = refund;
+  const words = debt ? instructionOf(debt, currency) : warning;
+  return [
+    ...moneyActionLines(order, refundId, steps.find(({ hold }) => hold)?.hold),
+    ...(words === undefined ? [] : [words]),
+  ];
+}
 
-/** What an operator must know about a step of a refund, if anything. */
-export function refundAdvice(step: StepDocument, refund: RefundDocument): string | undefined {
-  return (
-    refundInstruction(step, refund) ??
-    (step.name === 'refund' ? refund.warning : undefined) ??
-    (step.state === 'stuck' ? whyStuck(step.name, step.lastError) : undefined)
-  );
+/** Why a step of a refund is stuck, or what follows the resolve of its restock. `debtLines` has the rest. */
+export function refundStepAdvice(step: StepDocument, refund: RefundDocument): string | undefined {
+  const { name, state, lastError, hold } = step;
+  if (state !== 'stuck' || hasResolve(step))
+    return name === 'refund' ? undefined : refundInstruction(step, refund);
+  return hold || (name === 'refund' && refund.debt?.stop) ? undefined : whyStuck(name, lastError);
 }
 
 /** Why a refund needs an operator: each stuck step with its error, and what that means. */
 export const stuckLines = (refund: RefundDocument): string[] =>
   refund.steps
     .filter(({ state }) => state === 'stuck')
-    .flatMap((step) => [
-      `stuck     ${step.name}${step.lastError ? `: ${step.lastError}` : ''}`,
-      `          ${refundAdvice(step, refund) ?? ''}`,
-    ]);
-
-const OWED_BOTH = 'Only if the customer is owed both';
-
-/** The commands that an operator runs next, if the refund has a stuck step that can be retried. */
-export function retryRefundHints({
-  orderId,
-  refundId,
-  steps,
-  stoppedBy = [],
-}: RefundDocument): string[] {
-  const command = (name: string, options: string): string =>
-    `npx order-saga ops ${name} ${orderId} ${refundId} ${options} --why "…"`;
-  const both = stoppedBy.map((id) => ` --in-addition-to ${plain(shellWord(id))}`).join('');
-  return steps
-    .filter((step) => step.state === 'stuck' && !hasResolve(step))
-    .flatMap(({ name, hold }) => {
-      if (hold) {
-        return [
-          `To pay by other means: ${command('resolve-refund', '--paid-outside')}`,
-          `${both ? OWED_BOTH : 'To send it after all'}: ${command('retry-refund', `--lift-hold${both}`)}`,
-        ];
-      }
-      return name === 'refund' && both
-        ? `${OWED_BOTH}: ${command('retry-refund', `--step refund${both}`)}`
-        : `Once the cause is fixed: ${command('retry-refund', `--step ${name}`)}`;
+    .flatMap((step) => {
+      const advice = refundStepAdvice(step, refund);
+      return [
+        `stuck     ${step.name}${step.lastError ? `: ${step.lastError}` : ''}`,
+        ...(advice === undefined || advice === step.lastError ? [] : [`          ${advice}`]),
+      ];
     });
-}

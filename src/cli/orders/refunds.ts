@@ -1,27 +1,26 @@
-import { RETRY_PAYS_BOTH, stillStopped } from '../../client/advice.ts';
-import { refundInstruction, resolvesOf } from '../../client/instructions.ts';
-import type { OrderFacts } from '../../client/instructions.ts';
 import type { RefundResult } from '../../client/index.ts';
 import { money } from '../../client/order.ts';
-import { refundPath } from '../../client/paths.ts';
 import { unitsInWords } from '../../domain/items.ts';
 import type { OrderItem } from '../../domain/order.ts';
-import type { RefundDocument, StepDocument } from '../../orders/documents.ts';
+import type { OrderDocument, RefundDocument } from '../../orders/documents.ts';
 import type { Context } from '../command.ts';
-import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
+import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';
+import { overpaidLines } from './account-text.ts';
 import { keyedJson, withKey } from './keyed-options.ts';
 import type { KeyedOptions } from './keyed-options.ts';
-import { factsOf, printInstruction } from './after-resolve.ts';
-import { paintedRefundStatus, refundLines, retryRefundHints, stuckLines } from './refund-text.ts';
+import { overpaidHints, refundHints } from './order-hints.ts';
+import { factsOf, unlessFailed } from './reads.ts';
+import { debtLines, paintedRefundStatus, refundLines, stuckLines } from './refund-text.ts';
 import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
-import type { Api, AsOperator, OperatorAction } from './shop.ts';
+import type { Api, AsOperator } from './shop.ts';
 
 export interface RefundOptions extends KeyedOptions, AsOperator {
-  /** Minor units. Default: all that remains. */
+  /** Minor units. Default: all that remains, or all that the replaced refund still owes. */
   readonly amount?: number;
+  readonly replaces?: string;
   readonly reason?: string;
   readonly restock?: boolean;
   readonly item?: readonly OrderItem[];
@@ -38,45 +37,38 @@ export async function refund(
   options: RefundOptions,
 ): Promise<ExitCode> {
   const { terminal } = context;
-  const { amount, reason, restock, item: items, who, wait } = options;
+  const { amount, replaces, reason, restock, item: items, who, wait } = options;
   if (amount === 0 && !restock)
     throw usageError('--amount must be at least 1, unless goods are restocked.');
   if (items !== undefined && amount === undefined)
     throw usageError('--item needs --amount: the money to refund for these units, or 0 for none.');
   const api = await apiFor(context, callerOf(options));
-  const params = { amount: amount ?? 'all', reason, restock, items, who } as const;
+  const params = { amount: amount ?? 'all', replaces, reason, restock, items, who } as const;
   const { key, result } = await withKey(api, options, (shop, keyed) =>
     shop.orders.refund(orderId, params, keyed),
   );
 
   // A stored response never changes, but a refund can fail after it has succeeded.
-  const current = await readRefund(api, orderId, result.refundId);
+  const current = await unlessFailed(
+    ask(api, (shop, limits) => shop.refunds.get(orderId, result.refundId, limits)),
+  );
   const { status } = current ?? result;
-  if (terminal.json) terminal.out(JSON.stringify({ ...keyedJson(key, result), refund: current }));
-  else show(terminal, key, result, current);
+  if (terminal.json)
+    terminal.out(JSON.stringify({ ...keyedJson(key, result), refund: current ?? null }));
+  else show(terminal, key, result, current, current && (await readOrder(api, orderId)));
   if (status === 'failed') return EXIT.failed;
   return status === 'pending' && wait > 0 ? EXIT.unfinished : EXIT.done;
 }
 
-/** @returns null if it cannot be read. The command has its response already, and must not fail now. */
-async function readRefund(
-  api: Api,
-  orderId: string,
-  refundId: string,
-): Promise<RefundDocument | null> {
-  try {
-    return await ask(api, (shop, options) => shop.refunds.get(orderId, refundId, options));
-  } catch (error) {
-    if (error instanceof CommandFailure) return null;
-    throw error;
-  }
-}
+const readOrder = (api: Api, orderId: string): Promise<OrderDocument | undefined> =>
+  unlessFailed(ask(api, (shop, options) => shop.orders.get(orderId, options)));
 
 function show(
   terminal: Terminal,
   key: string,
   result: RefundResult,
-  current: RefundDocument | null,
+  current: RefundDocument | undefined,
+  order: OrderDocument | undefined,
 ): void {
   const { out, note, paint } = terminal;
   const { status, amount, currency } = current ?? result;
@@ -86,15 +78,26 @@ function show(
   out(`${paint('bold', result.refundId)}  ${label}${code}`);
   out(`  order     ${result.orderId}`);
   if (typeof amount === 'number') out(`  amount    ${money(amount, String(currency))}`);
+  if (current?.replaces) out(`  replaces  ${plain(current.replaces)}`);
   const items = current?.items ?? [];
   if (status !== 'failed' && items.length > 0) out(`  restock   ${plain(unitsInWords(items))}`);
   if (current?.pendingReason) out(`  pending   ${plain(current.pendingReason)}`);
   for (const line of current ? stuckLines(current) : []) out(`  ${plain(line)}`);
   out(`  key       ${key}`);
   if (result.replayed) out('  replayed  the key was used before, so no second refund was made');
-  if (status === 'failed') note('The money was not returned. To try again, use a new key.');
+  for (const line of current ? debtLines(current, order) : []) out(`  ${plain(line)}`);
+  for (const line of order ? overpaidLines(order) : []) out(plain(line));
+  if (status === 'failed') note(failureNote(result, current));
   if (status === 'pending') note(`For its outcome, run the same command with --key ${key}`);
-  if (current !== null) for (const hint of retryRefundHints(current)) note(hint);
+  for (const hint of current ? refundHints(current) : []) note(hint);
+  for (const hint of order ? overpaidHints(order) : []) note(hint);
+}
+
+/** A refund that is withdrawn, or that other money may have paid, must not be tried again. */
+function failureNote({ orderId, refundId }: RefundResult, current?: RefundDocument): string {
+  return current?.debt?.next.do === 'pay'
+    ? `The money was not returned. To try again, use a new key and --replaces ${refundId}`
+    : `This refund returned no money. For what the order owes: npx order-saga status ${orderId}`;
 }
 
 /** `list-refunds`: the refunds of one order. */
@@ -103,90 +106,50 @@ export async function listRefunds(
   orderId: string,
   options: AsOperator,
 ): Promise<ExitCode> {
+  const { terminal } = context;
   const api = await apiFor(context, callerOf(options));
-  const facts = await factsOf(api, orderId);
-  return showList(context.terminal, facts.refunds, facts);
+  const { order, refunds } = await factsOf(api, orderId);
+  if (terminal.json) terminal.out(JSON.stringify({ refunds }));
+  else {
+    const lines = [...refundLines(terminal, refunds, [order]), ...overpaidLines(order).map(plain)];
+    showList(terminal, lines, [...refunds.flatMap(refundHints), ...overpaidHints(order)]);
+  }
+  return EXIT.done;
 }
 
 /** `ops list-refunds`: the refunds of all tenants that need an operator. */
 export async function listStuckRefunds(context: Context): Promise<ExitCode> {
+  const { terminal } = context;
   const api = await apiFor(context, 'operator');
   await requireOperator(api);
   const refunds = await ask(api, (shop, options) => shop.refunds.needingAttention(options));
-  if (refunds.length >= MAX_STUCK_REFUNDS) {
-    context.terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
-  }
-  return showList(context.terminal, refunds);
-}
-
-function showList(
-  terminal: Terminal,
-  refunds: readonly RefundDocument[],
-  facts?: OrderFacts,
-): ExitCode {
+  if (refunds.length >= MAX_STUCK_REFUNDS)
+    terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
   if (terminal.json) {
     terminal.out(JSON.stringify({ refunds }));
     return EXIT.done;
   }
-  if (refunds.length === 0) terminal.note('There are no such refunds.');
-  for (const line of refundLines(terminal, refunds, facts)) terminal.out(line);
-  const hints = refunds.map(retryRefundHints).find(({ length }) => length > 0);
-  for (const hint of hints ?? []) terminal.note(hint);
-  return EXIT.done;
-}
-
-export interface RefundActionOptions extends OperatorAction {
-  /** Default: the stuck step. */
-  readonly step?: string;
-  readonly inAdditionTo?: readonly string[];
-}
-
-/** `ops retry-refund` and `ops resolve-refund`. */
-export async function settleRefund(
-  context: Context,
-  action: 'retry' | 'resolve',
-  { orderId, refundId }: Pick<RefundDocument, 'orderId' | 'refundId'>,
-  { who, why, step, paidOutside, liftHold, inAdditionTo }: RefundActionOptions,
-): Promise<ExitCode> {
-  const { terminal } = context;
-  const api = await apiFor(context, 'operator');
-  const request = { method: 'POST', body: { who, why, step, paidOutside, liftHold, inAdditionTo } };
-  const accepted = await ask(
-    api,
-    (shop, options) =>
-      shop.request<RefundDocument>(`${refundPath(orderId, refundId)}/${action}`, {
-        ...options,
-        ...request,
-      }),
-    { subject: 'order or refund' },
+  const orders: OrderDocument[] = [];
+  for (const orderId of new Set(refunds.map((one) => one.orderId))) {
+    const order = await readOrder(api, orderId);
+    if (order === undefined) break;
+    orders.push(order);
+  }
+  const overpaid = orders.flatMap((order) =>
+    overpaidLines(order).map((line) => `${order.orderId}: ${plain(line)}`),
   );
-  if (terminal.json) {
-    terminal.out(JSON.stringify(accepted));
-    return EXIT.done;
-  }
-  if (action === 'retry') {
-    const stopped = step === 'restock' ? undefined : stillStopped(accepted, inAdditionTo);
-    terminal.out(
-      `${refundId}: ${stopped ? plain(stopped) : 'the stuck call is repeated now, under the same key.'}`,
-    );
-    if (inAdditionTo && !stopped) terminal.out(RETRY_PAYS_BOTH);
-    terminal.note(`Next: npx order-saga list-refunds ${orderId} --operator`);
-    return EXIT.done;
-  }
-  terminal.out(`${refundId}: the resolve is stored.`);
-  await printInstruction(api, orderId, (facts) => {
-    const refund = facts.refunds.find((one) => one.refundId === refundId);
-    const resolved = refund && lastResolved(refund);
-    return resolved && refundInstruction(resolved, refund);
-  });
+  // The commands for 100 refunds would push the list off the screen.
+  const hints = refunds.map(refundHints).find(({ length }) => length > 0) ?? [];
+  showList(
+    terminal,
+    [...refundLines(terminal, refunds, orders, { namesOrder: true }), ...overpaid],
+    [...hints, ...orders.flatMap(overpaidHints)],
+  );
   return EXIT.done;
 }
 
-/** A refund and its restock can each have a resolve, in either order. */
-function lastResolved({ steps }: RefundDocument): StepDocument | undefined {
-  const timeOf = (step: StepDocument): string => (step.hold ?? resolvesOf(step).at(-1))?.at ?? '';
-  return steps
-    .filter((step) => timeOf(step) !== '')
-    .sort((one, other) => timeOf(one).localeCompare(timeOf(other)))
-    .at(-1);
+function showList(terminal: Terminal, lines: readonly string[], hints: readonly string[]): void {
+  if (lines.length === 0) terminal.note('There are no such refunds.');
+  for (const line of lines) terminal.out(line);
+  for (const hint of hints) terminal.note(hint);
 }

@@ -1,21 +1,20 @@
 import { hasResolve } from '../../client/instructions.ts';
 import { slugOf } from '../../client/errors.ts';
-import { refundPath } from '../../client/paths.ts';
+import { instructionOf } from '../../domain/account/index.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
-import { settleRefund } from './refunds.ts';
-import type { RefundActionOptions } from './refunds.ts';
+import { checkFirstOf } from './debt-hints.ts';
+import { retryRefund, sendRefundAction } from './refund-actions.ts';
+import type { RefundActionOptions, RefundRef } from './refund-actions.ts';
 import { apiFor, ask, asRejection, listedOrders, Rejection, requireOperator } from './shop.ts';
 import type { Api } from './shop.ts';
 
 export interface RetryRefundOptions extends RefundActionOptions {
   readonly all?: true;
 }
-
-type RefundRef = Pick<RefundDocument, 'orderId' | 'refundId'>;
 
 /** `ops retry-refund`: retries one stuck refund, or all. */
 export async function retryRefunds(
@@ -28,7 +27,7 @@ export async function retryRefunds(
     throw usageError('--lift-hold and --in-addition-to are for one refund, and not for --all.');
   if (options.all && orderId === undefined) return retryAll(context, options);
   if (!options.all && orderId !== undefined && refundId !== undefined) {
-    return settleRefund(context, 'retry', { orderId, refundId }, options);
+    return retryRefund(context, { orderId, refundId }, options);
   }
   throw usageError(
     'Name an order and a refund, or --all.',
@@ -76,13 +75,16 @@ async function retryAll(context: Context, options: RefundActionOptions): Promise
   return exitCode;
 }
 
+/** Such a refund needs an operator who looks at it. */
 function whySkipped(
-  { steps = [], stoppedBy, warning }: Partial<RefundDocument>,
+  { debt, warning, currency }: RefundDocument,
   { step }: RefundActionOptions,
 ): string | undefined {
-  if (step === 'restock') return undefined;
-  if (steps.some(({ hold }) => hold)) return 'A resolve holds it.';
-  return stoppedBy && warning;
+  if (step === 'restock' || debt === undefined) return undefined;
+  if (debt.state === 'held') return 'An operator holds it.';
+  if (debt.state !== 'stuck') return undefined;
+  const isClear = debt.actions.includes('retry') && !debt.stop && checkFirstOf(debt).length === 0;
+  return isClear ? undefined : (warning ?? instructionOf(debt, currency));
 }
 
 /** Goes through the orders, because `GET /refunds/needing-attention` has only one page. */
@@ -106,16 +108,13 @@ async function* stuckRefunds(api: Api, step: string | undefined): AsyncGenerator
  */
 async function sendRetry(
   api: Api,
-  { orderId, refundId }: RefundRef,
+  ref: RefundRef,
   { who, why, step }: RefundActionOptions,
-): Promise<Partial<RefundDocument> | Rejection> {
-  const request = { method: 'POST', body: { who, why, step, bulk: true } };
-  const result = await ask(
-    api,
-    (shop, options) =>
-      shop.request(`${refundPath(orderId, refundId)}/retry`, { ...options, ...request }),
-    { subject: 'order or refund', outlastsRateLimit: true },
-  ).catch(asRejection);
+): Promise<RefundDocument | Rejection> {
+  const body = { who, why, step, bulk: true };
+  const result = await sendRefundAction(api, ref, 'retry', body, { outlastsRateLimit: true }).catch(
+    asRejection,
+  );
   if (result instanceof Rejection && result.status === 400) throw result;
   return result;
 }

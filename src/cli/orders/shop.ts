@@ -7,7 +7,7 @@ import { pause, retryAfterMs } from '../../client/timing.ts';
 import type { Context } from '../command.ts';
 import { credentialOf, findDeployment } from '../deployment.ts';
 import type { Caller } from '../deployment.ts';
-import { CommandFailure, EXIT } from '../exit-codes.ts';
+import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
 import { http1Fetch } from './http1-fetch.ts';
 
 export interface Api extends Pick<Context, 'terminal' | 'interrupted'> {
@@ -154,10 +154,19 @@ export async function requireOperator(api: Api): Promise<void> {
   });
 }
 
-/** Who retries or resolves a step, and why. */
+/** Who acts as an operator, and why. */
 export interface OperatorAction {
   readonly who?: string;
   readonly why: string;
-  readonly paidOutside?: true;
   readonly liftHold?: true;
+}
+
+export interface Resolve extends OperatorAction {
+  readonly paidOutside?: true;
+  /** What the operator means to pay outside, in minor units. */
+  readonly amount?: number;
+}
+
+export function requireOutsideForAmount({ amount, paidOutside }: Resolve): void {
+  if (amount !== undefined && !paidOutside) throw usageError('--amount needs --paid-outside.');
 }

@@ -1,0 +1,71 @@
+/** Tells the operator of a resolve or a withdrawal how it stands, as the console does. */
+import { resolvesOf } from '../../client/instructions.ts';
+import type { OrderFacts } from '../../client/instructions.ts';
+import { pause } from '../../client/timing.ts';
+import { instructionOf, resolverInstructionOf, WAIT } from '../../domain/account/index.ts';
+import type { OrderDocument, StepDocument } from '../../orders/documents.ts';
+import { plain } from '../terminal.ts';
+import { factsOf, unlessFailed } from './reads.ts';
+import type { Api, Resolve } from './shop.ts';
+
+/** A worker takes up a resolve at once, unless a call is in flight. */
+const PATIENCE_MS = 3_000;
+
+const POLL_MS = 250;
+
+const UNREAD = 'Wait: the order could not be read, so it is not known what to do.';
+
+export interface Told {
+  readonly words: string;
+  /** Whether a worker is about to change it. */
+  readonly isWaiting: boolean;
+}
+
+const WAITING: Told = { words: WAIT, isWaiting: true };
+
+/** @param refundId undefined for the order's payment. */
+export function toldOfDebt(
+  { debts = [], currency }: OrderDocument,
+  refundId: string | undefined,
+  inWords = instructionOf,
+): Told {
+  const debt = debts.find((one) => one.refundId === refundId);
+  if (debt === undefined) return WAITING;
+  const { next } = debt;
+  return {
+    words: inWords(debt, currency),
+    isWaiting: next.do === 'wait' && next.because !== 'pending',
+  };
+}
+
+/** A colleague may take a hold over while its operator waits. Only one of the two may then be told to pay. */
+export function wordsFor(
+  { paidOutside, why }: Resolve,
+  step: StepDocument | undefined,
+): typeof instructionOf {
+  const isOwn = paidOutside ?? (step && resolvesOf(step).at(-1)?.why === why);
+  return isOwn ? resolverInstructionOf : instructionOf;
+}
+
+/** For a call that moves no money. */
+export const toldOfCall = (state: string, words: string | undefined): Told =>
+  words !== undefined && ['resolved', 'done', 'unknown'].includes(state)
+    ? { words, isWaiting: false }
+    : WAITING;
+
+export async function printOutcome(
+  api: Api,
+  orderId: string,
+  toldOf: (facts: OrderFacts) => Told,
+): Promise<void> {
+  const endMs = performance.now() + PATIENCE_MS;
+  const read = (): Promise<Told | undefined> => unlessFailed(factsOf(api, orderId).then(toldOf));
+  let told = await read();
+  while (told?.isWaiting && performance.now() < endMs && !api.interrupted.aborted) {
+    await pause(POLL_MS, api.interrupted);
+    told = await read();
+  }
+  api.terminal.out(plain(told?.words ?? UNREAD));
+  if (told?.isWaiting ?? true)
+    api.terminal.note(`Next: npx order-saga status ${orderId} --operator`);
+}
