@@ -97,6 +97,11 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['MoneyKept'] },
   },
   {
+    what: 'a customer may be paid twice',
+    samples: { [needing('overpaid')]: gauge(0, 10) },
+    fired: { 9: [], 14: ['OrderOverpaid'] },
+  },
+  {
     what: 'a webhook endpoint keeps failing',
     samples: { 'order_saga_webhook_endpoints{state="failing"}': gauge(0, 10) },
     fired: { 23: [], 27: ['WebhookEndpointFails'] },

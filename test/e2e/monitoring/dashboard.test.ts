@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { ATTENTION_VALUES } from '../../../src/domain/attention.ts';
 import { registry } from '../../../src/platform/metrics/registry.ts';
 // Registers the metric that only a payment service with a provider has.
 import '../../../src/services/payment/adapter/alerts.ts';
@@ -173,6 +174,17 @@ describe('dashboard and alerts', () => {
       assert.match(labels.severity, /^(page|warn)$/, alert);
       assert.match(rule.for ?? '1m', /^[0-9]+[smh]$/, alert);
     }
+  });
+
+  it('every attention value raises an alert', () => {
+    const selectors = rules.flatMap(({ expr }) => parseQuery(expr).selectors);
+    const metric = 'order_saga_orders_needing_attention';
+
+    const silent = ATTENTION_VALUES.filter(
+      (attention) => !selectors.some((one) => selects(one, { metric, labels: { attention } })),
+    );
+
+    assert.deepEqual(silent, []);
   });
 
   it('every alert has a section of the runbook', async () => {

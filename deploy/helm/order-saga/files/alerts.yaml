@@ -26,6 +26,15 @@ groups:
           summary: '{{ $value }} orders need an operator: they are cancelled, but the provider holds the money.'
           runbook: docs/operations.md#moneykept
 
+      - alert: OrderOverpaid
+        # It pages, because a bank transfer that has not left yet can still be stopped.
+        expr: max(order_saga_orders_needing_attention{attention="overpaid"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders need an operator: their customers may be paid twice.'
+          runbook: docs/operations.md#orderoverpaid
+
       - alert: OrderDisputed
         expr: sum(increase(order_saga_money_changes_total{event="order.disputed"}[1h])) > 0
         labels: { severity: warn }
