@@ -1,11 +1,11 @@
 /** The orders and refunds that need an operator. */
 import { attentionLabel } from '../client/advice.ts';
+import { actorOf } from '../client/order.ts';
 import { formatMoney } from '../domain/money.ts';
 import { Failure, Time, Verbatim } from './labels.tsx';
 import { OrderLink } from './order-list.tsx';
-import { keptMoney } from './order/money-notices.tsx';
-import { stuckCompensations, stuckRefundSteps } from './order/stuck.tsx';
-import type { Stuck } from './order/stuck.tsx';
+import { compensationCalls, keyOf, refundCalls } from './order/calls.ts';
+import type { Call } from './order/calls.ts';
 import { LINKS } from './route.ts';
 import { shopOf } from './shop.ts';
 import { usePolled } from './use-polled.ts';
@@ -22,7 +22,7 @@ interface Case {
   readonly currency: string;
   readonly userId?: string | null;
   readonly attention: readonly string[];
-  readonly stuck: readonly Stuck[];
+  readonly stuck: readonly Call[];
 }
 
 export interface Attention {
@@ -30,6 +30,11 @@ export interface Attention {
   readonly cases: readonly Case[];
   readonly hasMore: boolean;
 }
+
+const needsOperator = ({ isStuck, debt }: Call): boolean => isStuck || debt?.state === 'kept';
+
+const nameWithHolder = ({ name, step: { hold } }: Call): string =>
+  hold ? `${name}, held by ${actorOf(hold)}` : name;
 
 export function useAttention(token: string): Polled<Attention> {
   const load = async (signal: AbortSignal): Promise<Attention> => {
@@ -41,7 +46,7 @@ export function useAttention(token: string): Polled<Attention> {
     const byOrder = new Map<string, Case>(
       orders.map((order) => [
         order.orderId,
-        { ...order, stuck: [...stuckCompensations(order), ...keptMoney(order)] },
+        { ...order, stuck: compensationCalls(order).filter(needsOperator) },
       ]),
     );
     for (const refund of refunds) {
@@ -53,7 +58,7 @@ export function useAttention(token: string): Polled<Attention> {
       };
       byOrder.set(refund.orderId, {
         ...known,
-        stuck: [...known.stuck, ...stuckRefundSteps(refund)],
+        stuck: [...known.stuck, ...refundCalls(refund).filter(needsOperator)],
       });
     }
     const cases = [...byOrder.values()];
@@ -80,8 +85,9 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
     <>
       <h1>Needs an operator</h1>
       <p class="quiet">
-        Orders that are overdue, keep a customer's money, have a returned refund, or have a stuck
-        compensation or refund, oldest first. Open one to see what to do.
+        Orders that are overdue, keep a customer's money, may have paid a customer twice, have a
+        returned refund, or have a stuck compensation or refund, oldest first. Open one to see what
+        to do.
       </p>
       <Failure text={failure} />
       {data?.cases.length === 0 && failure === '' && (
@@ -110,7 +116,11 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
                   <td>
                     <span class="badge bad">{attention.map(attentionLabel).join(' · ')}</span>
                   </td>
-                  <td class="main">{stuck.map(({ name }) => name).join(', ')}</td>
+                  <td class="main">
+                    {stuck.map((call) => (
+                      <div key={keyOf(call)}>{nameWithHolder(call)}</div>
+                    ))}
+                  </td>
                   <td>{userId && <Verbatim>{userId}</Verbatim>}</td>
                   <td>
                     <Time at={createdAt} />

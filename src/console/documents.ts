@@ -1,5 +1,10 @@
 /** What the API returns. */
-export type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.ts';
+export type {
+  ActionDocument,
+  OrderDocument,
+  RefundDocument,
+  StepDocument,
+} from '../orders/documents.ts';
 
 /** The fields of a webhook delivery that the console shows. */
 export interface DeliveryDocument {

@@ -12,9 +12,10 @@ export function supportStatus(order: OrderDocument): readonly [label: string, to
     return ['Disputed', 'bad'];
   if (order.hasUnpaidResolve) return ['Refund may be owed', 'bad'];
   if (order.failedRefunds) return ['Refund failed', 'bad'];
+  if (order.amountByOperator || order.debts?.some(({ next }) => next.do === 'taken-on'))
+    return ['Refund left to an operator', 'calm'];
   if (status === 'confirmed') {
     if (amountRefunded === 0) return ['Paid', 'good'];
-    if (order.amountByOperator) return ['Refund left to an operator', 'calm'];
     return [amountRefunded < amount ? 'Partly refunded' : 'Refunded', 'calm'];
   }
   // An order has its reason only once it has ended, and an operator's resolve replaces it.

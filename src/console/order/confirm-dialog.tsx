@@ -149,3 +149,19 @@ export function WhoField() {
     </label>
   );
 }
+
+/** The field `why` of an operator's action. */
+export function ReasonField() {
+  return (
+    <label>
+      Reason
+      <input
+        name="why"
+        required
+        pattern=".*\S.*"
+        maxLength={ORDER_LIMITS.whyLength}
+        autocomplete="off"
+      />
+    </label>
+  );
+}

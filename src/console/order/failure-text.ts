@@ -6,6 +6,8 @@ import { reasonOf } from '../../util/reason-of.ts';
 export const CONFIRMED_FIRST =
   'The order was confirmed before it could be cancelled. To return the money, choose Refund.';
 
+export const NOT_OVERPAID = 'Nothing is left to acknowledge. Someone else may have acted first.';
+
 const NOT_STUCK = 'This no longer needs an operator, or someone else has acted first.';
 
 /** For the problems whose title does not say enough. */
@@ -13,6 +15,13 @@ const TEXTS: Readonly<Record<string, string>> = {
   'order-not-cancellable': CONFIRMED_FIRST,
   'undo-not-stuck': NOT_STUCK,
   'refund-not-stuck': NOT_STUCK,
+  'refund-not-owed':
+    'Nothing was changed, because this refund no longer owes that money, or its call may be paying it.',
+  'retry-refused':
+    'Nothing was sent, because other money has gone back since. Check the amounts again.',
+  'order-not-overpaid': NOT_OVERPAID,
+  'upgrade-in-progress':
+    'Nothing was changed, because the system is being upgraded. Try again once that has ended.',
   'order-not-refundable': 'This order has no money to refund.',
   'order-disputed': 'The payment is disputed, so it cannot be refunded. Do not pay by other means.',
   'refund-exceeds-charge': 'Nothing was refunded, because the amount is more than remains.',
@@ -31,7 +40,10 @@ export function failureText(error: unknown): string {
   const slug = slugOf(lastResponse.json);
   // Only the detail says which input is wrong.
   if (problem === undefined || slug === 'validation-failed') return problemText(lastResponse);
-  // The detail's first sentence is about the request's field, and the rest is the reason.
+  // Its detail has the amount in minor units. The dialog shows the new one.
+  if (slug === 'paid-outside-refused' && 'amountDue' in problem)
+    return 'Nothing was stored, so do not pay. Another amount is due now.';
+  // The detail's first sentence says that nothing was stored, and the rest is the reason.
   if (slug === 'paid-outside-refused')
     return `Nothing was stored, so do not pay. ${problem.detail.replace(/^[^.]*\. /, '')}`;
   return TEXTS[slug] ?? `${problem.title}.`;

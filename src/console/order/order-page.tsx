@@ -2,29 +2,33 @@ import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { isOverdue } from '../../client/order.ts';
 import { moneyStatement } from '../../domain/account/index.ts';
+import type { DebtAction } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { Failure, Status } from '../labels.tsx';
 import { canOperate, tokenOf } from '../tokens.tsx';
 import type { Tokens } from '../tokens.tsx';
+import { AcknowledgeDialog } from './acknowledge-dialog.tsx';
+import type { CallDialogProps } from './call-dialog.tsx';
+import { callsOf, hasDebt, keyOf, lastResolveOf } from './calls.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
 import type { DialogProps, Result } from './confirm-dialog.tsx';
+import { DebtNotice } from './debt-notice.tsx';
+import { DecideDialog } from './decide-dialog.tsx';
 import { FailedDelivery } from './failed-delivery.tsx';
 import { InstructionNotices } from './instruction-notices.tsx';
-import {
-  DisputeNotice,
-  FailedRefundNotices,
-  KeptNotice,
-  ReturnedNotices,
-} from './money-notices.tsx';
+import { LiftNotices } from './lifts.tsx';
+import { DisputeNotice, OverpaidNotice, ReturnedNotices } from './money-notices.tsx';
 import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.tsx';
 import { RedactDialog } from './redact-dialog.tsx';
 import { RefundDialog } from './refund-dialog.tsx';
 import { refundableOf } from './refund-request.ts';
-import { StuckDialog } from './stuck-dialog.tsx';
-import { OverdueNotice, stuckCompensations, StuckNotice, stuckRefundSteps } from './stuck.tsx';
-import type { Action, Stuck } from './stuck.tsx';
+import { ResolveDialog } from './resolve-dialog.tsx';
+import { RetryDialog } from './retry-dialog.tsx';
+import { OverdueNotice, StuckNotice } from './stuck.tsx';
+import type { ActionProps } from './stuck.tsx';
 import { timelineOf } from './timeline.ts';
 import { useOrder } from './use-order.ts';
+import { WithdrawDialog } from './withdraw-dialog.tsx';
 
 interface OrderPageProps {
   readonly orderId: string;
@@ -32,6 +36,15 @@ interface OrderPageProps {
 }
 
 type Dialog = (props: DialogProps) => ComponentChildren;
+
+const DIALOGS: Readonly<Record<DebtAction, (props: CallDialogProps) => ComponentChildren>> = {
+  retry: RetryDialog,
+  resolve: ResolveDialog,
+  'pay-outside': ResolveDialog,
+  refund: (props) => <RefundDialog {...props} replaces={props.call.debt?.refundId} />,
+  decide: DecideDialog,
+  withdraw: WithdrawDialog,
+};
 
 export function OrderPage({ orderId, tokens }: OrderPageProps) {
   const token = tokenOf(tokens);
@@ -54,12 +67,14 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   const { order, refunds, deliveries } = data;
   const refundable = refundableOf(order);
   const canChange = !tokens.caller.readOnly;
-  const allStuck = [
-    ...stuckCompensations(order, refunds),
-    ...refunds.flatMap((one) => stuckRefundSteps(one, order)),
-  ].filter(({ hasResolve }) => !hasResolve);
-  const openStuck = (stuck: Stuck, action: Action = 'resolve'): void =>
-    show({ Dialog: (props) => <StuckDialog opened={stuck} action={action} {...props} /> });
+  const calls = callsOf(data);
+  const actions: ActionProps = {
+    may: (action) => (action === 'refund' ? canChange : canOperate(tokens)),
+    onAction(action, call) {
+      const Chosen = DIALOGS[action];
+      show({ Dialog: (props) => <Chosen {...props} call={call} action={action} /> });
+    },
+  };
   const onClose = (done?: Result): void => {
     show({ result: done });
     reload();
@@ -95,24 +110,23 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
       </p>
       <Failure text={failure && `This page may be out of date. ${failure}`} />
       {isOverdue(order) && <OverdueNotice order={order} refunds={refunds} />}
-      <InstructionNotices order={order} refunds={refunds} />
+      <OverpaidNotice
+        order={order}
+        canOperate={canOperate(tokens)}
+        onAcknowledge={() => show({ Dialog: AcknowledgeDialog })}
+      />
+      <LiftNotices order={order} refunds={refunds} />
       <DisputeNotice order={order} />
       <ReturnedNotices order={order} />
-      <KeptNotice order={order} canOperate={canOperate(tokens)} onResolve={openStuck} />
-      <FailedRefundNotices
-        order={order}
-        refunds={refunds}
-        canOperate={canOperate(tokens)}
-        onResolve={openStuck}
-      />
-      {allStuck.map((stuck) => (
-        <StuckNotice
-          key={`${stuck.path} ${stuck.name}`}
-          stuck={stuck}
-          canOperate={canOperate(tokens)}
-          onAction={(action) => openStuck(stuck, action)}
-        />
+      {calls.filter(hasDebt).map((call) => (
+        <DebtNotice key={keyOf(call)} call={call} facts={data} {...actions} />
       ))}
+      <InstructionNotices order={order} refunds={refunds} />
+      {calls
+        .filter((call) => call.isStuck && !hasDebt(call) && !lastResolveOf(call))
+        .map((call) => (
+          <StuckNotice key={keyOf(call)} call={call} {...actions} />
+        ))}
       <div class="order-body">
         <div class="stack">
           <Customer order={order}>

@@ -106,8 +106,8 @@ export function Customer({
             ),
           }}
         />
-        {children}
       </Folded>
+      {children}
     </Card>
   );
 }

@@ -1,8 +1,8 @@
+import { instructionOf } from '../../domain/account/index.ts';
 import { isFinal } from '../../saga/model/index.ts';
 import { shopOf } from '../shop.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';
 import type { DialogProps, Result } from './confirm-dialog.tsx';
-import { moneyOwed } from './money-owed.ts';
 import type { OrderDetails } from './use-order.ts';
 
 export function RedactDialog(props: DialogProps) {
@@ -40,6 +40,10 @@ export function RedactDialog(props: DialogProps) {
     </ConfirmDialog>
   );
 }
+
+/** The order cannot know whether an operator has paid what they took on. */
+const moneyOwed = ({ order: { debts = [], currency } }: OrderDetails): readonly string[] =>
+  debts.filter(({ next }) => next.do !== 'nothing').map((debt) => instructionOf(debt, currency));
 
 function obstacleOf({ order, refunds }: OrderDetails): string | undefined {
   const notYet = 'The personal data cannot be erased yet, because';

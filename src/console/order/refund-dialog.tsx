@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
 import { moneyStatement } from '../../domain/account/index.ts';
+import type { Debt } from '../../domain/account/index.ts';
 import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { formatMoney } from '../../domain/money.ts';
@@ -8,6 +9,7 @@ import { toMajorUnits, toMinorUnits } from '../amount.ts';
 import { newKey, shopOf } from '../shop.ts';
 import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
 import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
+import { OpenDebts, openDebtsOf } from './open-debts.tsx';
 import {
   outcomeText,
   refundableOf,
@@ -25,11 +27,17 @@ const WAIT_SECONDS = 3;
 /** The API returns these before it reads the key, so they say nothing about an earlier attempt. */
 const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];
 
+interface RefundDialogProps extends DialogProps {
+  /** The ID of the failed refund that the user has chosen to replace. */
+  readonly replaces?: string | undefined;
+}
+
 /** While the outcome of a request is unknown, the dialog offers only that request again. */
-export function RefundDialog(props: DialogProps) {
+export function RefundDialog(props: RefundDialogProps) {
   const { token, details, onClose } = props;
   const { orderId, currency, returnable } = details.order;
-  const refundable = refundableOf(details.order);
+  const [replaces, setReplaces] = useState(props.replaces);
+  const refundable = replacedIn(details)?.left ?? refundableOf(details.order);
   const hasAmount = refundable > 0;
   const [kept, keep] = useKeptRequest(details);
   const [typed, setTyped] = useState<string>();
@@ -42,10 +50,15 @@ export function RefundDialog(props: DialogProps) {
   const chosen = withoutUnits(wanted, withoutUnits(wanted, returnable));
   const money = (minor: number): string => formatMoney(minor, currency);
 
+  function replacedIn({ order }: OrderDetails): Debt | undefined {
+    return order.debts?.find((one) => one.state === 'failed' && one.refundId === replaces);
+  }
+
   function requestOf(field: Field): RefundRequest {
     const amount = toMinorUnits(text, currency);
-    if (amount === 0 && !restock) {
-      const other = returnable.length > 0 ? ' To return items without money, restock them.' : '';
+    if (amount === 0 && (!restock || replaces !== undefined)) {
+      const other =
+        returnable.length > 0 && !restock ? ' To return items without money, restock them.' : '';
       throw new Error(`Amount must be above zero.${other}`);
     }
     if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
@@ -53,7 +66,7 @@ export function RefundDialog(props: DialogProps) {
     const items = restock && !areSameUnits(chosen, returnable) ? chosen : undefined;
     return {
       key: newKey(),
-      body: { amount, reason: field('reason'), restock, items, who: field('who') },
+      body: { amount, replaces, reason: field('reason'), restock, items, who: field('who') },
       earlier: details.refunds.map(({ refundId }) => refundId),
     };
   }
@@ -88,11 +101,15 @@ export function RefundDialog(props: DialogProps) {
     throw error;
   }
 
-  function obstacleOf({ order, refunds }: OrderDetails): string | undefined {
+  function obstacleOf(now: OrderDetails): string | undefined {
+    const { order, refunds } = now;
     const made = kept && refundMadeBy(kept, refunds);
     if (made) return outcomeText(made);
+    const statement = `The order now says: ${moneyStatement(order, refunds)}.`;
+    if (kept === null && replaces !== undefined && replacedIn(now) === undefined)
+      return `The failed refund is no longer owed. ${statement}`;
     if (refundableOf(order) > 0 || order.returnable.length > 0) return undefined;
-    return `Nothing is left to refund or return. The order now says: ${moneyStatement(order, refunds)}.`;
+    return `Nothing is left to refund or return. ${statement}`;
   }
 
   function discard(): void {
@@ -126,12 +143,23 @@ export function RefundDialog(props: DialogProps) {
   }
 
   const amount = amountIfValid(text, currency);
-  const confirm =
-    amount === 0 && restock
-      ? `Return ${itemCount(chosen)}`
-      : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
+  const isReturn = amount === 0 && restock;
+  const confirm = isReturn
+    ? `Return ${itemCount(chosen)}`
+    : `Refund${amount === undefined ? '' : ` ${money(amount)}`}`;
   return (
     <ConfirmDialog {...dialog} confirm={confirm}>
+      {hasAmount && (!isReturn || replaces !== undefined) && (
+        <OpenDebts
+          order={details.order}
+          replaces={replaces}
+          onChoose={(refundId) => {
+            setReplaces(refundId);
+            // Other money keeps the amount that the user has entered.
+            if (refundId !== undefined) setTyped(undefined);
+          }}
+        />
+      )}
       <p>
         {hasAmount
           ? `You can refund up to ${money(refundable)}. You cannot reverse a refund.`
@@ -183,6 +211,7 @@ const factsOf = ({ order, refunds }: OrderDetails): unknown => [
   refundableOf(order),
   order.returnable,
   refunds.length,
+  openDebtsOf(order).map(({ state, left }) => [state, left]),
 ];
 
 function amountIfValid(text: string, currency: string): number | undefined {

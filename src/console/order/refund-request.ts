@@ -10,6 +10,8 @@ export interface RefundRequest {
   readonly key: string;
   readonly body: {
     readonly amount: number;
+    /** The ID of the failed refund whose debt it takes over. */
+    readonly replaces: string | undefined;
     readonly reason: string | undefined;
     readonly restock: boolean;
     /** Left out for all units, which also works without the capability `returns`. */
@@ -33,10 +35,11 @@ export const refundMadeBy = (
   refunds: readonly RefundDocument[],
 ): RefundDocument | undefined =>
   refunds.find(
-    ({ refundId, origin, amount, restock, reason, who }) =>
+    ({ refundId, origin, amount, replaces, restock, reason, who }) =>
       earlier?.includes(refundId) === false &&
       origin === 'api' &&
       amount === body.amount &&
+      replaces === body.replaces &&
       restock === body.restock &&
       reason === (body.reason ?? null) &&
       who === (body.who ?? null),
@@ -74,9 +77,9 @@ const OUTCOMES: Readonly<Record<RefundDocument['status'], string>> = {
   failed: 'has failed. The customer did not get this money.',
 };
 
-export const outcomeText = ({
-  amount,
-  currency,
-  status,
-}: Pick<RefundDocument, 'amount' | 'currency' | 'status'>): string =>
-  `The ${refundName(amount, currency)} ${OUTCOMES[status]}`;
+export function outcomeText(
+  refund: Pick<RefundDocument, 'amount' | 'currency' | 'status'> & Partial<RefundDocument>,
+): string {
+  const outcome = refund.failureCode === 'withdrawn' ? 'was withdrawn.' : OUTCOMES[refund.status];
+  return `The ${refundName(refund.amount, refund.currency)} ${outcome}`;
+}

@@ -1,149 +1,91 @@
-/** What needs an operator on an order's page, and what they can do about it. */
-import {
-  partialPaymentAdvice,
-  overdueAdvice,
-  stoppedAdvice,
-  whyStuck,
-} from '../../client/advice.ts';
-import { debtOfPayment, hasResolve } from '../../client/instructions.ts';
-import type { OrderFacts } from '../../client/instructions.ts';
-import { paymentWarning } from '../../domain/account/index.ts';
+/** The notices of calls that are stuck, and of an order that is overdue. */
+import { overdueAdvice, stoppedAdvice, whyStuck } from '../../client/advice.ts';
+import type { DebtAction } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { isFinal } from '../../saga/model/index.ts';
-import type { Intervention } from '../../saga/model/index.ts';
-import type { OrderDocument, RefundDocument, StepDocument } from '../documents.ts';
+import type { OrderDocument, RefundDocument } from '../documents.ts';
 import { Folded, Time } from '../labels.tsx';
-import { compensationName } from './timeline.ts';
+import { openRetryOf } from './calls.ts';
+import type { Call } from './calls.ts';
 
-export type Action = Intervention['action'];
-
-export interface Stuck {
-  /** What is stuck, such as "Refund of $45.00". */
-  readonly name: string;
-  readonly isMoney: boolean;
-  /** True for `money-kept`, where no call is left to stop. */
-  readonly isKept?: true;
-  /** True for a refund that has failed. Only a payment outside the provider settles it. */
-  readonly hasFailed?: true;
-  /** The refunds that were made at the provider, and keep this one from being sent. */
-  readonly stoppedBy?: readonly string[] | undefined;
-  readonly isHeld?: boolean;
-  readonly lastError: string | undefined;
-  readonly lastAction: Intervention | undefined;
-  readonly retryRejectedAt?: string | undefined;
-  /** The path that takes `/retry` and `/resolve`. */
-  readonly path: string;
-  readonly step: string;
-  /** If so, the step takes no other action. */
-  readonly hasResolve?: boolean;
-  /** Why a retry, or paying by other means, could return the money twice. */
-  readonly warning?: string | undefined;
+export interface ActionProps {
+  /** Whether the token may take this action. */
+  readonly may: (action: DebtAction) => boolean;
+  readonly onAction: (action: DebtAction, call: Call) => void;
 }
 
-export function compensationTitle(step: StepDocument, facts: OrderFacts): string {
-  const name = compensationName(facts.order, step);
-  const due = step.name === 'payment' ? (debtOfPayment(facts.order)?.left ?? 0) : 0;
-  return due > 0 ? `${name} of ${formatMoney(due, facts.order.currency)}` : name;
+interface CallProps {
+  readonly call: Call;
 }
 
-export const refundStepTitle = (
-  { amount, currency }: RefundDocument,
-  step: StepDocument,
-): string =>
-  amount === 0
-    ? 'Restock of the returned items'
-    : `${step.name === 'refund' ? 'Refund' : 'Restock after the refund'} of ${formatMoney(amount, currency)}`;
-
-export function stuckCompensations(
-  order: OrderDocument,
-  refunds: readonly RefundDocument[] = [],
-): Stuck[] {
-  const steps = order.steps.filter(({ compensationState }) => compensationState === 'stuck');
-  return steps.map((step) => {
-    const isMoney = step.name === 'payment';
-    const warning = isMoney ? paymentWarning(refunds, order.dispute, order.currency) : undefined;
-    return {
-      name: compensationTitle(step, { order, refunds }),
-      isMoney,
-      lastError: step.compensationLastError,
-      lastAction: step.interventions?.at(-1),
-      retryRejectedAt: step.retryRejectedAt,
-      path: `/orders/${order.orderId}/undo`,
-      step: step.name,
-      hasResolve: hasResolve(step),
-      isHeld: step.hold !== undefined,
-      warning: partialPaymentAdvice(step, order) ?? warning,
-    };
-  });
-}
-
-export function stuckRefundSteps(
-  refund: RefundDocument,
-  { dispute }: Partial<OrderDocument> = {},
-): Stuck[] {
-  const { orderId, refundId, currency } = refund;
-  const steps = refund.steps.filter(({ state }) => state === 'stuck');
-  return steps.map((step) => {
-    const isMoney = step.name === 'refund';
-    return {
-      name: refundStepTitle(refund, step),
-      isMoney,
-      stoppedBy: isMoney ? refund.stoppedBy : undefined,
-      isHeld: step.hold !== undefined,
-      lastError: step.lastError,
-      lastAction: step.interventions?.at(-1),
-      retryRejectedAt: step.retryRejectedAt,
-      path: `/orders/${orderId}/refunds/${refundId}`,
-      step: step.name,
-      hasResolve: hasResolve(step),
-      warning: isMoney ? (refund.warning ?? paymentWarning([], dispute, currency)) : undefined,
-    };
-  });
-}
-
-interface StuckNoticeProps {
-  readonly stuck: Stuck;
-  readonly canOperate: boolean;
-  readonly onAction: (action: Action) => void;
-}
-
-export function StuckNotice({ stuck, canOperate, onAction }: StuckNoticeProps) {
-  const { name, step, lastError, lastAction, retryRejectedAt, stoppedBy, isHeld, warning } = stuck;
+/** For a call that returns no money. */
+export function StuckNotice({ call, ...props }: CallProps & ActionProps) {
   return (
     <div class="card stuck">
-      <h2>{name} needs an operator</h2>
-      {isHeld && <p>A resolve holds this call until the provider shows its money.</p>}
-      {!isHeld && !stoppedBy && <p>{whyStuck(step, lastError)}</p>}
-      {!isHeld && warning !== undefined && <p>{warning}</p>}
-      {!isHeld && retryRejectedAt !== undefined && (
+      <h2>{call.name} needs an operator</h2>
+      <p>{whyStuck(call.step.name, call.lastError)}</p>
+      <Attempts call={call} />
+      <ActionButtons call={call} actions={['retry', 'resolve']} primary="retry" {...props} />
+    </div>
+  );
+}
+
+/** What has come of the last attempts of a stuck call. */
+export function Attempts({ call }: CallProps) {
+  const { step, lastError } = call;
+  const retry = openRetryOf(call);
+  return (
+    <>
+      {!step.hold && step.retryRejectedAt !== undefined && (
         <p>
-          The retry failed on <Time at={retryRejectedAt} />.
+          The retry failed on <Time at={step.retryRejectedAt} />.
         </p>
       )}
-      {!isHeld && retryRejectedAt === undefined && lastAction?.action === 'retry' && (
+      {retry && (
         <p>
-          A retry was requested on <Time at={lastAction.at} />. If it succeeds, this notice
-          disappears.
+          A retry was requested on <Time at={retry.at} />. If it succeeds, this needs no operator.
         </p>
       )}
       {lastError !== undefined && <Folded>Last error: {lastError}</Folded>}
-      {canOperate ? (
+    </>
+  );
+}
+
+interface ActionButtonsProps extends CallProps, ActionProps {
+  readonly actions: readonly DebtAction[];
+  readonly primary: DebtAction | undefined;
+}
+
+export function ActionButtons({ call, actions, primary, may, onAction }: ActionButtonsProps) {
+  const allowed = actions.filter(may);
+  const labels: Readonly<Record<DebtAction, string>> = {
+    retry: call.step.hold ? 'Lift the hold and retry' : 'Retry',
+    resolve: 'Resolve',
+    'pay-outside': 'Pay outside',
+    refund: call.debt?.state === 'failed' ? 'Replace' : 'Start a new refund',
+    decide: 'Decide',
+    withdraw: 'Withdraw',
+  };
+  return (
+    <>
+      {allowed.length > 0 && (
         <div class="buttons">
-          <button
-            type="button"
-            class={isHeld ? undefined : 'primary'}
-            onClick={() => onAction('retry')}
-          >
-            {isHeld ? 'Lift the hold and retry' : 'Retry'}
-          </button>
-          <button type="button" onClick={() => onAction('resolve')}>
-            {isHeld ? 'Pay outside' : 'Resolve'}
-          </button>
+          {allowed.map((action) => (
+            <button
+              key={action}
+              type="button"
+              class={action === primary ? 'primary' : undefined}
+              onClick={() => onAction(action, call)}
+            >
+              {labels[action]}
+            </button>
+          ))}
         </div>
-      ) : (
-        <p>This token cannot retry or resolve it. Ask an operator who can make changes.</p>
       )}
-    </div>
+      {allowed.length === 0 && actions.length > 0 && (
+        <p>This token cannot act on it. Ask an operator who can make changes.</p>
+      )}
+    </>
   );
 }
 

@@ -1,5 +1,7 @@
 /** Puts everything that happened to an order into one list. */
+import type { OrderFacts } from '../../client/instructions.ts';
 import { causeText, shopNameOf, verbsOf } from '../../client/order.ts';
+import type { MoneyAction } from '../../domain/account/index.ts';
 import { declaredNameOf, isShopStep } from '../../domain/added-steps.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { unitsInWords } from '../../domain/items.ts';
@@ -80,6 +82,7 @@ export function timelineOf(
     ofCancel(order),
     ofDispute(order),
     ...refunds.map((refund) => ofRefund(refund, order.tenant)),
+    (order.moneyActions ?? []).map((one) => ofMoneyAction(one, order, refunds)),
     ...deliveries.map(ofDelivery),
   ];
   return sequences
@@ -186,6 +189,7 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
       // Without steps, no request of ours is known.
       ...(steps.length > 0 && actorOf(refund, `Tenant token ${tenant}`)),
       Reason: reason,
+      Replaces: refund.replaces,
       Items: restock ? unitsInWords(refund.items) || 'None were still out' : undefined,
       'Pending at the provider':
         refund.pendingReason ?? (status === 'pending' && steps.length === 0 ? 'yes' : undefined),
@@ -199,6 +203,8 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
     facts: { Reason: failureCode && reasonText(failureCode) },
     details: { 'Failure code': failureCode },
   };
+  // A withdrawal has its own entry.
+  const hasFailed = status === 'failed' && failureCode !== 'withdrawn';
   const ofSteps = steps.flatMap((step) => {
     if (step.name === 'refund' && amount === 0) return [];
     const what = step.name === 'refund' ? name : 'Restock';
@@ -214,7 +220,7 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
     );
     return withActions(what, step, entries, step.state === 'stuck');
   });
-  return [request, ...ofSteps, ...(status === 'failed' ? [failure] : [])];
+  return [request, ...ofSteps, ...(hasFailed ? [failure] : [])];
 }
 
 /** Operator actions follow a call that is still stuck, and precede its end otherwise. */
@@ -232,6 +238,7 @@ function withActions(
       ...actorOf(one, 'No token on record'),
       Reason: one.why,
       ...(one.paidOutside && { Paid: 'Outside the provider' }),
+      'In addition to': one.inAdditionTo?.join(', '),
     },
   }));
   const rejections = [step.retryRejectedAt ?? []]
@@ -239,6 +246,44 @@ function withActions(
     .map((at): Entry => ({ at, title: `Retry failed: ${name}`, tone: 'bad' }));
   if (isStuck) return [...entries, ...actions, ...rejections];
   return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];
+}
+
+const MONEY_ACTIONS: Readonly<Record<MoneyAction['action'], string>> = {
+  hold: 'Operator placed a hold',
+  lift: 'Operator lifted the hold',
+  withdraw: 'Operator withdrew',
+  decide: 'Operator decided',
+  acknowledge: 'Operator acknowledged that the customer may be paid twice',
+};
+
+function ofMoneyAction(
+  one: MoneyAction,
+  order: OrderDocument,
+  refunds: readonly RefundDocument[],
+): Entry {
+  const { action, amount, paidBy, inAdditionTo, causes } = one;
+  const money = (minor: number): string => formatMoney(minor, order.currency);
+  const subject = action === 'acknowledge' ? '' : `: ${subjectOf(one, { order, refunds })}`;
+  return {
+    at: one.at,
+    title: `${MONEY_ACTIONS[action]}${subject}`,
+    tone: 'calm',
+    facts: {
+      ...actorOf(one, 'No token on record'),
+      Reason: one.why,
+      'No longer owed': amount === undefined ? undefined : money(amount),
+      'Paid by': paidBy?.map((part) => `${money(part.amount)} of ${part.id}`).join(', '),
+      'Other money': inAdditionTo?.join(', '),
+      'Too much': causes?.map((cause) => money(cause.amount)).join(', '),
+    },
+  };
+}
+
+/** The call that an action is about, such as "Refund of $10.00". */
+export function subjectOf({ refundId }: MoneyAction, { order, refunds }: OrderFacts): string {
+  if (refundId === undefined) return verbsOf(order.steps, 'payment').compensate;
+  const refund = refunds.find((one) => one.refundId === refundId);
+  return refund ? `Refund of ${formatMoney(refund.amount, order.currency)}` : refundId;
 }
 
 function ofDelivery(delivery: DeliveryDocument): Entry[] {

@@ -1,0 +1,99 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { actorOf } from '../../client/order.ts';
+import { instructionOf, laterRefundsWords, moneyStatement } from '../../domain/account/index.ts';
+import type { DebtAction } from '../../domain/account/index.ts';
+import { shopOf } from '../shop.ts';
+import { currentOf, lastResolveOf } from './calls.ts';
+import type { Call } from './calls.ts';
+import { ConfirmDialog, ReasonField, WhoField } from './confirm-dialog.tsx';
+import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
+import { liftsOf, liftWords } from './lifts.tsx';
+import type { OrderDetails } from './use-order.ts';
+
+export interface CallDialogProps extends DialogProps {
+  /** The call as it was when the dialog opened. */
+  readonly call: Call;
+  readonly action: DebtAction;
+}
+
+interface FrameProps extends CallDialogProps {
+  readonly verb: string;
+  /** The label of the confirm button. Default: `verb`. */
+  readonly confirm?: string;
+  /** The request's fields, besides `why` and `who`. */
+  readonly bodyOf: (field: Field) => object;
+  readonly result: Result;
+  readonly children: ComponentChildren;
+}
+
+/** The call as the page shows it now. */
+export const shownCall = ({ call, details }: CallDialogProps): Call =>
+  currentOf(call, details) ?? call;
+
+/** What the dialogs of all actions on a call share. It sends nothing once a colleague has acted on that call. */
+export function CallDialog({ verb, confirm, bodyOf, result, children, ...props }: FrameProps) {
+  const { token, details, call: opened, action } = props;
+  const [knownLifts] = useState(liftsOf(opened, details.order).length);
+  const { name, path, debt } = shownCall(props);
+  const checkFirst = debt && 'checkFirst' in debt.next ? debt.next.checkFirst : [];
+
+  const factsOf = (now: OrderDetails): unknown => [
+    currentOf(opened, now)?.debt,
+    now.refunds.length,
+  ];
+
+  function obstacleOf(now: OrderDetails): string | undefined {
+    const { order, refunds } = now;
+    const lift = liftsOf(opened, order)[knownLifts];
+    if (lift) return liftWords(lift, order);
+    const call = currentOf(opened, now);
+    const resolve = call && lastResolveOf(call);
+    if (resolve && resolve.at !== lastResolveOf(opened)?.at)
+      return `${actorOf(resolve)} has already ${call.step.hold?.withdraws ? 'withdrawn' : 'resolved'} this: “${resolve.why}”. Ask them before you pay or change anything.`;
+    if (call?.debt ? call.debt.actions.includes(action) : call?.isStuck) return undefined;
+    const instruction = call?.debt ? ` ${instructionOf(call.debt, order.currency)}` : '';
+    return `This action no longer applies. The order now says: ${moneyStatement(order, refunds)}.${instruction}`;
+  }
+
+  async function send(field: Field): Promise<Result> {
+    const route = action === 'pay-outside' ? 'resolve' : action;
+    const body = { why: field('why'), who: field('who'), ...bodyOf(field) };
+    await shopOf(token).request(`${path}/${route}`, { method: 'POST', body });
+    return result;
+  }
+
+  return (
+    <ConfirmDialog
+      {...props}
+      title={`${verb}: ${name}`}
+      confirm={confirm ?? verb}
+      factsOf={factsOf}
+      obstacleOf={obstacleOf}
+      send={send}
+    >
+      {children}
+      {checkFirst.length > 0 && (
+        <p>
+          <strong>{laterRefundsWords(checkFirst)}</strong>
+        </p>
+      )}
+      <ReasonField />
+      <WhoField />
+    </ConfirmDialog>
+  );
+}
+
+/** For an action that takes a held call from its operator. */
+export function HoldWarning({ call: { step } }: { readonly call: Call }) {
+  if (step.hold === undefined) return null;
+  return (
+    <p>
+      This lifts the hold. First make sure that <bdi>{actorOf(step.hold)}</bdi> is not refunding it.
+    </p>
+  );
+}
+
+/** The request's field for such an action. */
+export const liftField = ({ step }: Call): { readonly liftHold?: true } =>
+  step.hold ? { liftHold: true } : {};

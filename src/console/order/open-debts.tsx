@@ -1,0 +1,79 @@
+/** Asks how a new refund relates to the refunds that the order still owes. No answer is the default. */
+import { instructionOf } from '../../domain/account/index.ts';
+import type { Debt } from '../../domain/account/index.ts';
+import { formatMoney } from '../../domain/money.ts';
+import type { OrderDocument } from '../documents.ts';
+
+/** A cancelled order's payment is left out, because any new refund pays that. */
+export const openDebtsOf = ({ debts = [] }: OrderDocument): Debt[] =>
+  debts.filter(({ refundId, state }) => refundId !== undefined && state !== 'closed');
+
+interface OpenDebtsProps {
+  readonly order: OrderDocument;
+  readonly replaces: string | undefined;
+  /** @param refundId is undefined for other money. */
+  readonly onChoose: (refundId: string | undefined) => void;
+}
+
+export function OpenDebts({ order, replaces, onChoose }: OpenDebtsProps) {
+  const debts = openDebtsOf(order);
+  const failed = debts.filter(({ state }) => state === 'failed');
+  const unsent = debts.filter(({ state }) => state !== 'failed');
+  const money = (minor: number): string => formatMoney(minor, order.currency);
+  return (
+    <>
+      {unsent.length > 0 && (
+        <div class="card stuck">
+          {unsent.map(({ refundId, state, amount }) => (
+            <p key={refundId}>
+              <strong>
+                A refund of {money(amount)} is {state === 'open' ? 'on its way' : state}, and may
+                still be paid.
+              </strong>
+            </p>
+          ))}
+          <p>
+            If you mean that money, start no new refund. An operator can retry or withdraw one that
+            is stuck or held.
+          </p>
+          <label key={unsent.map(({ refundId }) => refundId).join()} class="choice">
+            <input type="checkbox" required />
+            This refund is other money, and the customer is owed it in addition
+          </label>
+        </div>
+      )}
+      {failed.length > 0 && (
+        <fieldset class="card stuck">
+          <legend>Does this refund replace a failed one?</legend>
+          {failed.map((debt) => (
+            <div key={debt.refundId}>
+              <label class="choice">
+                <input
+                  type="radio"
+                  name="replaces"
+                  required
+                  defaultChecked={debt.refundId === replaces}
+                  onChange={() => onChoose(debt.refundId)}
+                />
+                It replaces the failed refund of {money(debt.amount)}, which still owes{' '}
+                {money(debt.left)}
+              </label>
+              {needsCheck(debt) && (
+                <p>
+                  <strong>{instructionOf(debt, order.currency)}</strong>
+                </p>
+              )}
+            </div>
+          ))}
+          <label class="choice">
+            <input type="radio" name="replaces" required onChange={() => onChoose(undefined)} />
+            No, it is other money. What has failed stays owed
+          </label>
+        </fieldset>
+      )}
+    </>
+  );
+}
+
+/** Whether other money may have paid it already. */
+const needsCheck = ({ next }: Debt): boolean => next.do !== 'pay' || next.checkFirst.length > 0;
