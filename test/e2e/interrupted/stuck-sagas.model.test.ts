@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isPending } from '../model/operator.ts';
 import { letBankDecide, refundInDashboard, resolveWithoutWorkers } from '../model/outside-moves.ts';
 import { startSetting } from '../model/setting.ts';
 import { hasEnded, runTrial, stuckSteps } from '../model/trial.ts';
@@ -11,6 +12,11 @@ const TASK_EXPIRY_MS = 4_000;
 
 const REJECTING = { refund: 'rejects', release: 'rejects' } as const;
 const FAILING = { refund: 'fails with 503', release: 'works' } as const;
+const UNSEEN_PENDING = {
+  refund: 'loses its response',
+  release: 'works',
+  hasSlowRefunds: true,
+} as const;
 
 describe('guarantee: the services and an operator together return money and stock once', () => {
   let setting: Setting;
@@ -148,19 +154,27 @@ describe('guarantee: the services and an operator together return money and stoc
       );
     }));
 
-  for (const kind of ['sold-out order', 'partial refund'] as const) {
-    it(`reports the debt of a resolved ${kind} whose pending refund fails, also after a restore`, () =>
-      runTrial(
-        setting,
-        kind,
-        { refund: 'loses its response', release: 'works', hasSlowRefunds: true },
-        async (trial) => {
-          await act(trial, 'resolve', trial.subject.debts[0].step);
-          await loseRowsAtTheEnd(trial);
-          assert.equal(await letBankDecide(trial, false), 'fail the refund');
-        },
-      ));
-  }
+  it('reports the debt of a resolved sold-out order whose pending refund fails, also after a restore', () =>
+    runTrial(setting, 'sold-out order', UNSEEN_PENDING, async (trial) => {
+      await act(trial, 'resolve', 'payment');
+      await loseRowsAtTheEnd(trial);
+      assert.equal(await letBankDecide(trial, false), 'fail the refund');
+    }));
+
+  it('reports the debt of a resolved partial refund whose refund fails late, also after a restore', () =>
+    runTrial(setting, 'partial refund', UNSEEN_PENDING, async (trial) => {
+      await holdUntilPending(trial);
+      assert.equal(await letBankDecide(trial, true), 'complete the refund');
+      await loseRowsAtTheEnd(trial);
+      assert.equal(await letBankDecide(trial, false), 'fail the refund');
+    }));
+
+  it('has the operator pay a held refund whose pending refund fails', () =>
+    runTrial(setting, 'partial refund', UNSEEN_PENDING, async (trial) => {
+      await holdUntilPending(trial);
+      assert.equal(await letBankDecide(trial, false), 'fail the refund');
+      await trial.watchUntil('it is paid', () => trial.operator.returnedByHand('refund') > 0);
+    }));
 });
 
 const untilStuck = ({ watchUntil }: Trial, step: string): Promise<void> =>
@@ -169,6 +183,14 @@ const untilStuck = ({ watchUntil }: Trial, step: string): Promise<void> =>
 async function act(trial: Trial, action: 'retry' | 'resolve', step: string): Promise<void> {
   await untilStuck(trial, step);
   await trial.watchUntil(`the ${action} is accepted`, () => trial.operator.request(action, step));
+}
+
+async function holdUntilPending(trial: Trial): Promise<void> {
+  await act(trial, 'resolve', 'refund');
+  await trial.watchUntil(
+    'the hold waits for the provider',
+    (view) => view?.debt?.state === 'held' && isPending(view.debt.next),
+  );
 }
 
 async function refundCalls({ subject }: Trial): Promise<number> {

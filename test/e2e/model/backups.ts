@@ -11,11 +11,12 @@ const TABLES = {
   persistent_calls: 'saga_id',
   held_resolves: 'saga_id',
   order_payments: 'order_id',
+  money_actions: 'order_id',
 };
 
-/** A refund shares the payment's view with its order. */
+/** A refund shares the payment's view and the money actions with its order. */
 const idIn = (table: string, { id, orderId }: Subject): string =>
-  pg.escapeLiteral(table === 'order_payments' ? orderId : id);
+  pg.escapeLiteral(['order_payments', 'money_actions'].includes(table) ? orderId : id);
 
 const LOCK_NOT_AVAILABLE = '55P03';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.ts';
+import type { Next } from '../../../src/domain/account/index.ts';
 import { until } from '../../support/until.ts';
 import type { Debt, Start, StepView, Subject, View } from './subject.ts';
 
@@ -8,8 +8,15 @@ export type Action = 'retry' | 'resolve';
 /** A request that the API accepted with a 202. Its `why` is unique. */
 interface Accepted {
   readonly action: Action;
-  readonly body: { readonly why: string; readonly step?: string; readonly paidOutside?: true };
+  readonly body: {
+    readonly why: string;
+    readonly step?: string;
+    readonly paidOutside?: true;
+    readonly amount?: number;
+  };
 }
+
+type Payable = Extract<Next, { do: 'pay' | 'taken-on' }>;
 
 /** A call that is not held has ended by then. */
 const LONGEST_CALL_MS = 10_000;
@@ -17,7 +24,7 @@ const LONGEST_CALL_MS = 10_000;
 export type Operator = ReturnType<typeof operatorOf>;
 
 /**
- * Simulates an operator who follows the runbook and trusts the API. The services do not see what
+ * Simulates an operator who follows the debt's `next` and trusts the API. The services do not see what
  * the operator returns by hand. Each read of the saga also checks the invariants that must always
  * hold.
  */
@@ -28,6 +35,8 @@ export function operatorOf(subject: Subject, way: Start['way']) {
   /** The reasons of the resolves that have only held their call so far. No history has them, and they may never take effect. */
   const held = new Set<string>();
   const byHand = new Map<string, number>();
+  /** `taken-on` stays for good, so the operator remembers that they have paid it, or had nothing to pay. */
+  let hasPaid = false;
   let actions = 0;
   let lastSeen = '';
 
@@ -38,12 +47,20 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     const { status, text, json } = await stack.send(url, { token: 'ops-token', body });
     log.push(`${action} ${JSON.stringify(body)}: ${status}`);
     assert.ok([202, 404, 409, 503].includes(status), `The API returned ${status}: ${text}`);
-    if (String(json['warning']).startsWith(HELD_WARNING)) held.add(body.why);
-    // It has settled a debt that came back. A refund that was settled before can still take actions on its restock.
-    const hasSettled =
-      json['status'] === 'cancelled' || (body.paidOutside && json['status'] === 'succeeded');
-    if (status === 202 && hasSettled) await pay(money, (await money.balance()).owed);
-    return status === 202;
+    if (status !== 202 || action === 'retry') return status === 202;
+    if (await isHeld(body, json['debt'] as View['debt'])) held.add(body.why);
+    // It has taken on a debt that came back.
+    if ((json['status'] === 'cancelled' || body.paidOutside) && (await provider.read()).hasComeBack)
+      hasPaid = false;
+    return true;
+  }
+
+  /** The response about an order has no debt. By the next read, a call in flight may have ended the hold. */
+  async function isHeld({ step, paidOutside }: Accepted['body'], debt: View['debt']) {
+    if (type === 'refund') return debt?.state === 'held';
+    if (step !== money.step || paidOutside) return false;
+    const view = await subject.read();
+    return view?.debt?.state === 'held' || moneyStepIn(view)?.state === 'done';
   }
 
   /** @returns whether the API accepted it. */
@@ -67,17 +84,16 @@ export function operatorOf(subject: Subject, way: Start['way']) {
   const isSettled = (step: StepView | undefined) =>
     ['done', 'resolved', 'refused'].includes(step?.state ?? '');
 
-  /** Reads the saga, and pays by hand if the runbook says so. */
+  /** Reads the saga, and returns by hand what it says to. */
   async function look(): Promise<View | undefined> {
     const view = await subject.read();
     const seen = view === undefined ? 'not found' : summaryOf(view);
     if (seen !== lastSeen) log.push(`  reads ${(lastSeen = seen)}`);
     for (const why of view?.steps.flatMap(reasonsOf) ?? []) held.delete(why);
-    const hold = moneyStepIn(view)?.hold;
-    if (hold?.amountDue) await followHold(hold, hold.amountDue);
+    if (view) await followNext(view);
     for (const debt of debts) {
       const step = view?.steps.find(({ name }) => name === debt.step);
-      if (step !== undefined && !byHand.has(debt.step)) await followRunbook(debt, step);
+      if (step && debt !== money && !byHand.has(debt.step)) await returnStock(debt, step);
       const { owed, returned } = await debt.balance();
       const manual = byHand.get(debt.step) ?? 0;
       assert.ok(
@@ -96,37 +112,53 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     return view;
   }
 
+  /** A debt that has come back stays unpaid, so that the trial can check its report. */
+  async function followNext(view: View): Promise<void> {
+    const { state, next } = view.debt ?? {};
+    const { hold, state: stepState } = moneyStepIn(view) ?? {};
+    const paysNothing = next?.do === 'nothing' || isPending(next);
+    if (paysNothing && state === 'closed' && stepState === 'resolved') hasPaid = true;
+    if (next?.do !== 'pay' && next?.do !== 'taken-on') return;
+    if (state === 'held' && hold) await followHold(hold.why, next);
+    else if (state === 'closed' && !hasPaid) await pay(money, await amountOf(next));
+  }
+
   /** The operator refunds what is due in the dashboard, or says that a bank transfer will follow. */
-  async function followHold(hold: NonNullable<StepView['hold']>, due: number): Promise<void> {
+  async function followHold(why: string, next: Payable): Promise<void> {
     if (way !== 'dashboard') {
-      const index = accepted.findIndex(({ body }) => body.why === hold.why);
-      const body = { ...accepted[index]!.body, paidOutside: true } as const;
-      if (!held.has(hold.why) || !(await send({ action: 'resolve', body }))) return;
+      const index = accepted.findIndex(({ body }) => body.why === why);
+      const body = { ...accepted[index]!.body, paidOutside: true, amount: next.amount } as const;
+      if (!held.has(why) || !(await send({ action: 'resolve', body }))) return;
       accepted[index] = { action: 'resolve', body };
-      held.delete(hold.why);
+      held.delete(why);
       return;
     }
-    const isUnknown = hold.outcomeUnknown ?? hold.paymentUnread;
-    if (isUnknown) await until(() => haveCallsEnded(money));
-    const { owed, returned } = await money.balance();
     // The hold may not show yet what the operator has paid.
-    const amount = isUnknown || byHand.has(money.step) ? owed - returned : due;
+    const amount = await amountOf(next, hasPaid);
     if (amount > 0) await pay(money, amount);
   }
 
-  async function followRunbook(debt: Debt, { state, outcomeUnknown }: StepView): Promise<void> {
+  /** Without a doubt, `next` promises that no call has taken effect, so the operator does not look for one. */
+  async function amountOf({ amount, doubt }: Payable, checksProvider = false): Promise<number> {
+    if (doubt) await until(() => haveCallsEnded(money));
+    else if (!checksProvider) return amount;
+    const { owed, returned } = await money.balance();
+    return Math.max(0, Math.min(amount, owed - returned));
+  }
+
+  async function returnStock(stock: Debt, { state, outcomeUnknown }: StepView): Promise<void> {
     const isUnknown =
       state === 'resolved' ? outcomeUnknown : type === 'refund' && state === 'unknown';
     if (state !== 'resolved' && !isUnknown) return;
-    if (isUnknown) await until(() => haveCallsEnded(debt));
-    const { owed, returned } = await debt.balance();
-    const byCalls = debt === money ? (await provider.read()).byCalls : returned;
+    if (isUnknown) await until(() => haveCallsEnded(stock));
+    const { owed, returned } = await stock.balance();
     // A known outcome promises that no call has taken effect, so the operator does not look for one.
-    await pay(debt, Math.max(0, owed - returned + (isUnknown ? 0 : byCalls)));
+    await pay(stock, isUnknown ? owed - returned : owed);
   }
 
   async function pay({ step }: Debt, amount: number): Promise<void> {
     const isInDashboard = step === money.step && way === 'dashboard' && amount > 0;
+    hasPaid ||= step === money.step;
     if (isInDashboard) await provider.refundInDashboard(amount);
     byHand.set(step, (byHand.get(step) ?? 0) + (isInDashboard ? 0 : amount));
     log.push(
@@ -161,8 +193,8 @@ export function operatorOf(subject: Subject, way: Start['way']) {
     async isAboutToPay(): Promise<boolean> {
       const view = await look();
       const step = moneyStepIn(view);
-      if (step?.hold) return true;
-      if (isSettled(step) || byHand.has(money.step)) return false;
+      if (step?.hold) return !isPending(view?.debt?.next);
+      if (isSettled(step) || hasPaid) return false;
       const ofStock = view?.steps.filter((one) => one !== step).flatMap(reasonsOf) ?? [];
       return accepted.some(
         ({ action, body }) =>
@@ -184,8 +216,11 @@ export function operatorOf(subject: Subject, way: Start['way']) {
   };
 }
 
+export const isPending = (next: Next | undefined): boolean =>
+  next?.do === 'wait' && next.because === 'pending';
+
 export const reasonsOf = ({ interventions = [] }: StepView): string[] =>
   interventions.map(({ why }) => why);
 
-const summaryOf = ({ status, steps }: View): string =>
-  `${status}: ${steps.map((step) => `${step.name} ${step.state}${step.outcomeUnknown ? ' (outcome unknown)' : ''}${step.hold ? ` (held, ${step.hold.amountDue} due)` : ''} [${reasonsOf(step).join(', ')}]`).join('; ')}`;
+const summaryOf = ({ status, steps, debt }: View): string =>
+  `${status}: ${steps.map((step) => `${step.name} ${step.state}${step.outcomeUnknown ? ' (outcome unknown)' : ''} [${reasonsOf(step).join(', ')}]`).join('; ')}${debt ? `; ${debt.state}, ${JSON.stringify(debt.next)}` : ''}`;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import type { Debt as ShownDebt } from '../../../src/domain/account/index.ts';
 import type { RunningStack, ServiceProbe } from '../../support/stack.ts';
 import { until } from '../../support/until.ts';
 import { retried } from '../../support/wire.ts';
@@ -27,12 +28,7 @@ export interface StepView {
   readonly state: string;
   readonly waitingSince?: string;
   readonly outcomeUnknown?: true;
-  readonly hold?: {
-    readonly why: string;
-    readonly amountDue?: number;
-    readonly outcomeUnknown?: true;
-    readonly paymentUnread?: true;
-  };
+  readonly hold?: { readonly why: string };
   readonly interventions?: readonly { readonly action: string; readonly why: string }[];
 }
 
@@ -41,6 +37,8 @@ export interface View {
   readonly needsOperator: boolean;
   /** The money that the saga reports as still owed after its end. */
   readonly reportedDebt: number;
+  /** What the account says about the saga's money. */
+  readonly debt: ShownDebt | undefined;
   readonly steps: readonly StepView[];
 }
 
@@ -194,7 +192,9 @@ async function readView(
   const steps = json['steps'] as (StepView & { readonly compensationState: string })[];
   // Without its row, a refund shows what the provider has, and no steps.
   if (type === 'refund' && steps.length === 0) return undefined;
+  const debts = (json['debts'] ?? []) as ShownDebt[];
   return {
+    debt: type === 'order' ? debts[0] : (json['debt'] as ShownDebt | undefined),
     status: String(json['status']),
     needsOperator: json['status'] === 'needs_attention' || json['needsAttention'] === true,
     reportedDebt: Number((json['status'] === 'failed' ? json['amount'] : json['amountKept']) ?? 0),

@@ -119,11 +119,11 @@ async function healAndFinish({ subject, operator, runs, watchUntil }: Trial): Pr
   let polls = 0;
   await watchUntil('the saga and all its workflows have ended', async (view) => {
     if (stuckSteps(view).length > 0 && polls++ % POLLS_PER_RETRY === 0) {
-      // No retry can help with money that is pending, disputed or failed.
-      const { isUntouched, byCalls, refunded } = await provider.read();
-      const canRetry = isUntouched || (byCalls > 0 && refunded > 0);
-      for (const step of stuckSteps(view))
-        await operator.request(step !== debts[0].step || canRetry ? 'retry' : 'resolve', step);
+      const { state, next } = view?.debt ?? {};
+      for (const step of stuckSteps(view)) {
+        if (step !== debts[0].step || next?.do === 'retry') await operator.request('retry', step);
+        else if (state === 'stuck') await operator.request('resolve', step);
+      }
     }
     if ((await provider.read()).isPending && !(await operator.isAboutToPay()))
       await provider.decide(true);
@@ -158,7 +158,8 @@ async function checkEnd({ subject, operator, watchUntil }: Trial): Promise<void>
     view?.steps[0]?.state === 'refused' && returned > refunded;
   await watchUntil(
     `the ${type} reports a debt of ${missing}`,
-    (view) => view?.reportedDebt === missing || isRefused(view),
+    (view) =>
+      (view?.reportedDebt === missing && (view.debt?.left ?? 0) === missing) || isRefused(view),
   );
 
   const view = await operator.look();
