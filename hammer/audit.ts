@@ -51,7 +51,9 @@ const EXPLAINED_PER_ACTION = 2;
 /** Explains some orders for each way in which a stop or a hold has ended. */
 export async function runExplain(product: Product, recorder: Recorder): Promise<void> {
   const actions = recorder.entries.filter((entry) => entry.type === 'action');
-  const ends = actions.filter(({ action }) => /^holds|in addition|sum of two/.test(action));
+  const ends = actions.filter(({ action }) =>
+    /^holds|^withdrawals|in addition|sum of two/.test(action),
+  );
   const sample = [...groupBy(ends, ({ action }) => action).values()].flatMap((all) =>
     all.slice(0, EXPLAINED_PER_ACTION).map(({ orderId }) => orderId),
   );

@@ -15,6 +15,9 @@ type RequestKind =
   | 'refund'
   | 'retry-refund'
   | 'resolve-refund'
+  | 'withdraw-refund'
+  | 'decide-refund'
+  | 'acknowledge'
   | 'stripe-event';
 
 export interface Invoke {
@@ -32,14 +35,17 @@ export interface Invoke {
    * reject it.
    */
   readonly mayFail?: boolean;
+  readonly replaces?: string;
   /** For all other kinds. */
   readonly orderId?: string;
+  /** A withdrawal has one only if its refund was stuck. */
   readonly step?: string;
-  /** For an operator's action. With `paidOutside`, `amount` is what its hold said was due. */
+  /** For an operator's action. With `paidOutside`, `amount` is what its debt said was due. */
   readonly refundId?: string;
   readonly liftHold?: true;
   readonly paidOutside?: true;
   readonly inAdditionTo?: readonly string[];
+  readonly paidBy?: readonly string[];
   /** For `by-hand`: the idempotency key that is sent to the service. */
   readonly downstreamKey?: string;
 }
@@ -123,13 +129,36 @@ export const ACTIONS = [
   'holds paid in parts',
   'holds paid outside',
   'holds lifted',
+  'withdrawals of a stuck refund',
+  'withdrawals of a failed refund',
+  'replacements of a failed refund',
+  'decisions about a failed refund',
+  'acknowledgements of an overpaid order',
 ] as const;
 export type Action = (typeof ACTIONS)[number];
 
-export interface Hold {
+/** What an order owes and what to do about it, as far as the hammer reads it. */
+export interface Debt {
+  readonly refundId?: string;
+  readonly state: string;
+  readonly left: number;
+  readonly next: {
+    readonly do: string;
+    readonly amount?: number;
+    readonly way?: string;
+    readonly doubt?: string;
+    readonly about?: readonly string[];
+  };
+  readonly actions: readonly string[];
   readonly amountDue?: number;
-  readonly outcomeUnknown?: true;
-  readonly paymentUnread?: true;
+  readonly stop?: { readonly refunds: readonly string[] };
+}
+
+/** A cause of the attention `overpaid`. For a cause with a call, the first payment is that call's refund. */
+export interface Overpayment {
+  readonly cause: string;
+  readonly refundId?: string;
+  readonly payments: readonly string[];
 }
 
 /** An operator has read a hold that says what is due. Without `refundId`, it is that of the payment's compensation. */
@@ -166,6 +195,8 @@ export interface OrderDocument {
   readonly amountKept?: number;
   readonly amountSettled?: number;
   readonly attention: readonly string[];
+  readonly debts?: readonly Debt[];
+  readonly overpaid?: readonly Overpayment[];
   readonly dispute: Dispute | null;
   readonly reason: string | null;
   readonly nextAction?: { readonly url?: string } | null;
@@ -177,7 +208,6 @@ export interface OrderDocument {
     readonly state: string;
     readonly compensationState: string;
     readonly waitingSince?: string;
-    readonly hold?: Hold;
     readonly interventions?: readonly { readonly paidOutside?: true }[];
   }[];
 }
@@ -195,11 +225,11 @@ export interface RefundDocument {
   readonly needsAttention: boolean;
   readonly temporalUi?: string | null;
   readonly createdAt?: string;
-  readonly stoppedBy?: readonly string[];
+  readonly failureCode?: string | null;
+  readonly debt?: Debt;
   readonly steps: readonly {
     readonly name: string;
     readonly state: string;
-    readonly hold?: Hold;
     readonly interventions?: readonly {
       readonly paidOutside?: true;
       readonly amountLeft?: number;
@@ -270,7 +300,7 @@ export interface ReceivedEvent {
   readonly status: string;
   /** The subject's amount in the event. */
   readonly amount?: number;
-  /** What tells apart the events of a type that can recur: a dispute's status, a stuck step, or `money-kept`. */
+  /** What tells apart the events of a type that can recur: a dispute's status, a stuck step, `money-kept` or `overpaid`. */
   readonly topic?: string | undefined;
   readonly bodyDigest: string;
   readonly isVerified: boolean;
@@ -297,6 +327,8 @@ export type Entry =
   | DueEntry
   | ExplainEntry
   | { readonly type: 'action'; readonly action: Action; readonly orderId: string }
+  /** An operator has read these causes, and is about to acknowledge them. */
+  | { readonly type: 'overpaid'; readonly orderId: string; readonly causes: readonly Overpayment[] }
   /** A fault has cancelled, terminated or reset the order's workflow. */
   | { readonly type: 'interference'; readonly orderId: string }
   /** One of the shop's services is down for this order. */

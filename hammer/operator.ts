@@ -4,7 +4,8 @@ import type { Clients } from './clients.ts';
 import { AS_WORKER } from '../test/support/downstream.ts';
 import { ask } from '../test/support/send.ts';
 import type { Sending } from '../test/support/send.ts';
-import type { Hold, OrderDocument, Recorder } from './journal.ts';
+import { createFollowUps } from './follow-ups.ts';
+import type { OrderDocument, Recorder } from './journal.ts';
 import type { Product } from './product.ts';
 import { createRandom } from '../test/support/random.ts';
 import { helpStuckRefunds } from './refund-operator.ts';
@@ -22,7 +23,7 @@ export interface Operator {
   readonly watch: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Simulates an operator who retries a stuck compensation, resolves it, or does it by hand first. They also see to `money-kept`. */
+/** Simulates an operator who retries a stuck compensation, resolves it, or does it by hand first. They also see to `money-kept` and refunds. */
 export function createOperator(
   product: Product,
   clients: Clients,
@@ -31,6 +32,7 @@ export function createOperator(
 ): Operator {
   const random = createRandom(seed, 'operator');
   const runbook = createRunbook(product, clients, recorder, random);
+  const followUp = createFollowUps(product, clients, recorder, runbook);
   const authorization = `Bearer ${product.tokenOf('operator')}`;
   const ended = new Set<string>();
   const keeping = new Set<string>();
@@ -46,23 +48,24 @@ export function createOperator(
     const document = JSON.parse(sent.wire.body) as OrderDocument;
     if (document.status === 'confirmed' || document.status === 'cancelled') ended.add(orderId);
     if (document.status !== 'needs_attention') return;
-    for (const { name, compensationState, hold } of document.steps) {
-      if (compensationState === 'stuck') await help(document, name, hold);
+    for (const { name, compensationState } of document.steps) {
+      if (compensationState === 'stuck') await help(document, name);
     }
   }
 
-  async function help(document: OrderDocument, step: string, hold?: Hold): Promise<void> {
+  async function help(document: OrderDocument, step: string): Promise<void> {
     const { orderId, steps } = document;
     const call = { orderId, step };
+    const debt = step === 'payment' ? document.debts?.[0] : undefined;
     // A resolve would leave an authorization open, and would not block a charge that arrives late.
     const isCharged =
       steps.some(({ name, state }) => name === 'payment' && state === 'done') &&
       !steps.some(({ name }) => name === 'capture');
-    if (hold) await runbook.seeToHold(call, hold);
-    // The only disputes of open orders are those from a review, which stay open.
-    else if (step === 'payment' && document.dispute !== null)
+    if (debt?.state === 'held') await runbook.seeToHold(call, debt);
+    else if (debt?.next.do === 'wait') return;
+    else if (debt?.next.do === 'nothing')
       await runbook.tell('resolve', call, 'the bank has returned the money');
-    else if (step === 'payment' && isCharged && random.chance(0.6)) {
+    else if (debt && (debt.next.do === 'decide' || (isCharged && random.chance(0.6)))) {
       product.stripe?.spare(orderId);
       await runbook.resolve(call);
     } else if (step.startsWith('custom#') || random.chance(0.65))
@@ -76,7 +79,7 @@ export function createOperator(
   async function helpKeptMoney(): Promise<void> {
     const url = `${random.pick(product.apis)}/orders?attention=true&status=cancelled&limit=100`;
     const list = await ask<{ orders: OrderDocument[] }>(url, { headers: { authorization } });
-    for (const { orderId, attention } of list?.orders ?? []) {
+    for (const { orderId, attention, debts } of list?.orders ?? []) {
       const order = clients.orders.find(({ orderIds }) => orderIds.has(orderId));
       if (order === undefined || keeping.has(orderId) || !attention.includes(MONEY_KEPT)) continue;
       keeping.add(orderId);
@@ -90,6 +93,7 @@ export function createOperator(
         product.stripe?.spare(orderId);
         await runbook.tell('resolve', { orderId, step: 'payment' }, 'paid by bank transfer', {
           paidOutside: true,
+          amount: debts?.[0]?.amountDue ?? 0,
         });
       } else {
         leftKept.add(orderId);
@@ -138,6 +142,7 @@ export function createOperator(
         }
         if (product.stripe && !isHealed) await helpKeptMoney();
         await helpStuckRefunds(product, clients.sendRecorded, runbook, random);
+        await followUp(() => !isHealed);
         await sleep(500, undefined, { signal }).catch(() => undefined);
       }
     },

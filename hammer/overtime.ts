@@ -7,6 +7,10 @@ import { ACTIONS } from './journal.ts';
 /** By case, the fault that brings it about. The other cases only need more orders. */
 export const CAUSES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(ACTIONS.map((action) => [action, 'dashboard:unsent-refunds'])),
+  'withdrawals of a failed refund': 'overtake:refund',
+  'replacements of a failed refund': 'overtake:refund',
+  'decisions about a failed refund': 'overtake:refund',
+  'acknowledgements of an overpaid order': 'dashboard:mid-refund',
   'a 503 while Postgres was down': 'cut:api2-postgres',
   'a 503 while Temporal was down': 'cut:api2-temporal',
   'an order that needs an operator': 'undo-outage:release',

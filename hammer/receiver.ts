@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Webhook } from 'standardwebhooks';
-import { MONEY_KEPT, orderIdOf } from './checks/facts.ts';
+import { MONEY_KEPT, orderIdOf, OVERPAID } from './checks/facts.ts';
 import { FINAL_EVENT, nameOf } from './checks/webhooks.ts';
 import type { Clients } from './clients.ts';
 import { ask } from '../test/support/send.ts';
@@ -110,7 +110,7 @@ function topicOf(
   if (eventType === 'refund.needs_attention')
     return steps.find(({ state }) => state === 'stuck')?.name;
   return eventType === 'order.needs_attention'
-    ? attention?.find((one) => one === MONEY_KEPT)
+    ? attention?.find((one) => one === MONEY_KEPT || one === OVERPAID)
     : undefined;
 }
 

@@ -18,7 +18,12 @@ export interface RefundKey {
   readonly orderId: string;
   readonly order: PlannedOrder;
   readonly key: string;
-  readonly body: { readonly amount?: number; readonly restock: boolean; readonly items?: Units };
+  readonly body: {
+    readonly amount?: number;
+    readonly restock: boolean;
+    readonly items?: Units;
+    readonly replaces?: string;
+  };
   /** Set once a response names it. */
   refundId?: string;
 }
@@ -64,6 +69,7 @@ export function createRefundClients(
         key,
         mayFail,
         ...(body.amount !== undefined && { amount: body.amount }),
+        ...(body.replaces !== undefined && { replaces: body.replaces }),
       },
       `${random.pick(product.apis)}/orders/${orderId}/refunds`,
       {
@@ -134,4 +140,4 @@ export function createRefundClients(
 
 const isFinal = (wire: Wire): boolean =>
   [201, 400, 422].includes(wire.status) ||
-  ['order-not-refundable', 'order-disputed'].includes(problemOf(wire) ?? '');
+  ['order-not-refundable', 'order-disputed', 'refund-not-owed'].includes(problemOf(wire) ?? '');

@@ -20,7 +20,7 @@ export async function readRefunds(
   return undefined;
 }
 
-/** Retries each stuck refund, resolves it, or does its step by hand first. */
+/** Follows the debt of each stuck refund. One that may be retried is sometimes resolved, withdrawn or done by hand instead. */
 export async function helpStuckRefunds(
   product: Product,
   sendRecorded: SendRecorded,
@@ -29,19 +29,24 @@ export async function helpStuckRefunds(
 ): Promise<void> {
   const { stripe } = product;
   for (const refund of (await readRefunds(product, '/refunds/needing-attention')) ?? []) {
-    const { orderId, refundId, steps, stoppedBy } = refund;
-    const { name: step, hold } = steps.find(({ state }) => state === 'stuck') ?? {};
+    const { orderId, refundId, steps } = refund;
+    const step = steps.find(({ state }) => state === 'stuck')?.name;
     if (step === undefined) continue;
     const call = { orderId, refundId, step };
+    const debt = step === 'refund' ? refund.debt : undefined;
+    if (debt?.state === 'held') await runbook.seeToHold(call, debt);
+    if (debt?.state === 'held' || debt?.next.do === 'wait') continue;
+
     // Stripe replays its 500 under this key, so only the Dashboard can return the money.
     const isKeySpent = stripe?.hasStoredError(`${refundId}:${step}`) === true;
-    const wantsResolve = step === 'refund' && (stoppedBy ?? (isKeySpent || random.chance(0.2)));
-    if (hold) await runbook.seeToHold(call, hold);
-    else if (wantsResolve && (await mayResolve(product, refund)))
-      await (stoppedBy ? runbook.seeToStop(call, stoppedBy) : runbook.resolve(call));
+    const mayRetry = debt === undefined || debt.next.do === 'retry';
+    const wantsResolve = mayRetry ? isKeySpent || random.chance(0.2) : debt.stop !== undefined;
+    if (debt && wantsResolve && (await mayResolve(product, refund)))
+      await (mayRetry ? runbook.resolve(call) : runbook.seeToStop(call, debt));
+    else if (debt && mayRetry && random.chance(0.1)) await runbook.withdraw(call, debt);
     else {
       if (isKeySpent) stripe.expireError(`${refundId}:${step}`);
-      if (stoppedBy) await runbook.sendInAddition(call, stoppedBy);
+      if (!mayRetry) await runbook.sendOrWithdraw(call, debt);
       else if (random.chance(0.3) && (await settleByHand(product, sendRecorded, refund, step)))
         await runbook.tell('resolve', call, 'done by hand');
       else await runbook.tell('retry', call, 'the service is fixed');
@@ -49,15 +54,12 @@ export async function helpStuckRefunds(
   }
 }
 
-/**
- * The checker counts only refunds as a resolve's money, so a disputed order gets none. A refund that no longer fits
- * is sent, so that the provider rejects it.
- */
+/** The checker counts only refunds as a resolve's money, so a disputed order gets none. */
 async function mayResolve(product: Product, { orderId, steps }: RefundDocument): Promise<boolean> {
   if (steps[0]?.interventions?.some(({ inAdditionTo }) => inAdditionTo)) return false;
   const order = await readOrder(product, orderId);
-  const hasRoom = order?.status === 'confirmed' && order.amountRefunded < order.amount;
-  return hasRoom && (product.stripe?.spareDisputes(orderId) ?? order.dispute === null);
+  if (order?.status !== 'confirmed') return false;
+  return product.stripe?.spareDisputes(orderId) ?? order.dispute === null;
 }
 
 /**

@@ -1,12 +1,14 @@
-/** What an operator does about a call that a resolve holds, or that a Dashboard refund has stopped. */
+/** What an operator does about a debt. They follow its `next`, and choose among its `actions`. */
 import { IN_FLIGHT_MS } from './checks/held-calls.ts';
 import type { Clients } from './clients.ts';
-import type { Action, Hold, Recorder } from './journal.ts';
+import type { Action, Debt, Invoke, Overpayment, Recorder } from './journal.ts';
 import type { Product } from './product.ts';
 import type { Random } from '../test/support/random.ts';
 
 /** A colleague retries a call for this long before the operator decides. A stop must outlast the checker's allowance. */
 const WAIT_MS = { held: 2_000, stopped: IN_FLIGHT_MS + 3_000 };
+
+const AT_A_STOP = ['resolve', 'send', 'resolve', 'withdraw', 'resolve'] as const;
 
 /** The stuck step of a refund, or an order's stuck compensation. */
 export interface StuckCall {
@@ -19,8 +21,14 @@ interface Decision {
   readonly bulk?: true;
   readonly liftHold?: true;
   readonly paidOutside?: true;
+  /** What the operator pays outside the provider. */
+  readonly amount?: number;
   readonly inAdditionTo?: readonly string[];
+  readonly paidBy?: readonly string[];
 }
+
+/** An order, or one of its refunds or calls. */
+type Subject = Pick<StuckCall, 'orderId'> & Partial<StuckCall>;
 
 export type Runbook = ReturnType<typeof createRunbook>;
 
@@ -35,35 +43,43 @@ export function createRunbook(
   const paidInPart = new Set<string>();
   const turns = { held: 0, stopped: 0, retry: 0 };
 
-  const count = (action: Action, { orderId }: StuckCall): void =>
+  const count = (action: Action, { orderId }: Subject): void =>
     recorder.record({ type: 'action', action, orderId });
 
-  /** @param amount what the operator expects to pay outside the provider. @returns the response's status. */
-  async function tell(
-    action: 'retry' | 'resolve',
-    call: StuckCall,
-    why: string,
+  /** @param path below the order's. @returns the response's status. */
+  async function post(
+    request: Invoke['request'],
+    subject: Subject,
+    path: string,
+    body: { readonly why: string; readonly step?: string },
     decision: Decision = {},
-    amount?: number,
   ): Promise<number | undefined> {
-    const { orderId, refundId, step } = call;
-    const path = refundId === undefined ? 'undo' : `refunds/${refundId}`;
     const sent = await sendRecorded(
-      {
-        request: `${action}-${refundId === undefined ? 'undo' : 'refund'}`,
-        tenant: 'operator',
-        ...call,
-        ...decision,
-        ...(amount !== undefined && { amount }),
-      },
-      `${random.pick(product.apis)}/orders/${orderId}/${path}/${action}`,
+      { request, tenant: 'operator', ...subject, ...decision },
+      `${random.pick(product.apis)}/orders/${subject.orderId}/${path}`,
       {
         method: 'POST',
         headers: { authorization: `Bearer ${product.tokenOf('operator')}` },
-        body: JSON.stringify({ step, who: 'hammer', why, ...decision }),
+        body: JSON.stringify({ who: 'hammer', ...body, ...decision }),
       },
     );
     return sent.kind === 'ok' ? sent.wire.status : undefined;
+  }
+
+  function tell(action: 'retry' | 'resolve', call: StuckCall, why: string, decision?: Decision) {
+    const { refundId, step } = call;
+    return refundId === undefined
+      ? post(`${action}-undo`, call, `undo/${action}`, { step, why }, decision)
+      : post(`${action}-refund`, call, `refunds/${refundId}/${action}`, { step, why }, decision);
+  }
+
+  /** A colleague who has not looked then retries it. */
+  async function withdraw(refund: Subject, { state, actions }: Debt): Promise<void> {
+    if (!actions.includes('withdraw')) return;
+    const path = `refunds/${refund.refundId ?? ''}/withdraw`;
+    if ((await post('withdraw-refund', refund, path, { why: 'it is not owed' })) !== 202) return;
+    count(`withdrawals of a ${state === 'failed' ? 'failed' : 'stuck'} refund`, refund);
+    await tell('retry', { ...refund, step: 'refund' }, 'the outage is over');
   }
 
   /** Until the wait is over, a colleague who has not looked retries the call. Only a refund has a bulk retry. */
@@ -84,8 +100,10 @@ export function createRunbook(
       count(`plain resolves of a ${call.refundId === undefined ? 'compensation' : 'refund'}`, call);
   }
 
-  async function sendInAddition(call: StuckCall, inAdditionTo: readonly string[]): Promise<void> {
-    if ((await tell('retry', call, 'both are owed', { inAdditionTo })) === 202)
+  /** A refund that no longer fits cannot be sent. */
+  async function sendOrWithdraw(call: StuckCall, debt: Debt): Promise<void> {
+    if (!debt.stop || !debt.actions.includes('retry')) return withdraw(call, debt);
+    if ((await tell('retry', call, 'both are owed', { inAdditionTo: debt.stop.refunds })) === 202)
       count('retries in addition to a Dashboard refund', call);
   }
 
@@ -98,28 +116,50 @@ export function createRunbook(
   return {
     tell,
     resolve,
-    sendInAddition,
+    withdraw,
+    sendOrWithdraw,
 
-    async seeToStop(call: StuckCall, stoppedBy: readonly string[]): Promise<void> {
-      if (!(await hasWaited(call, 'stopped'))) return;
-      await (turns.stopped++ % 3 === 2 ? sendInAddition(call, stoppedBy) : resolve(call));
+    async decide(failed: Subject, answer: Decision): Promise<void> {
+      const path = `refunds/${failed.refundId ?? ''}/decide`;
+      if ((await post('decide-refund', failed, path, { why: 'support knows' }, answer)) === 200)
+        count('decisions about a failed refund', failed);
     },
 
-    async seeToHold(call: StuckCall, hold: Hold): Promise<void> {
-      const { amountDue: due, outcomeUnknown, paymentUnread } = hold;
-      if (due === undefined) return;
-      recorder.record({ type: 'due', ...call, isInDoubt: outcomeUnknown === true });
-      if (!(await hasWaited(call, 'held')) || due === 0) return;
+    async acknowledge(orderId: string, causes: readonly Overpayment[]): Promise<void> {
+      recorder.record({ type: 'overpaid', orderId, causes });
+      if ((await post('acknowledge', { orderId }, 'acknowledge', { why: 'written off' })) === 200)
+        count('acknowledgements of an overpaid order', { orderId });
+    },
+
+    async seeToStop(call: StuckCall, debt: Debt): Promise<void> {
+      if (!(await hasWaited(call, 'stopped'))) return;
+      const way = AT_A_STOP[turns.stopped++ % AT_A_STOP.length];
+      if (way === 'resolve') await resolve(call);
+      else await (way === 'send' ? sendOrWithdraw : withdraw)(call, debt);
+    },
+
+    async seeToHold(call: StuckCall, { next, actions, amountDue, stop }: Debt): Promise<void> {
+      const { amount: due, doubt } = next;
+      if (next.do !== 'pay' || due === undefined) return;
+      recorder.record({ type: 'due', ...call, isInDoubt: doubt === 'call' });
+      if (!(await hasWaited(call, 'held'))) return;
       const isRest = paidInPart.has(idOf(call)) && random.chance(0.7);
       const way = isRest
         ? 'whole'
         : (['part', 'outside', 'lift', 'whole'] as const)[turns.held++ % 4];
-      if (way === 'lift') {
-        if ((await tell('retry', call, 'nobody has paid', { liftHold: true })) === 202)
+      const isOutside = next.way === 'outside' || (way === 'outside' && doubt === undefined);
+      if (way === 'lift' && actions.includes('retry')) {
+        const lift = { liftHold: true, ...(stop && { inAdditionTo: stop.refunds }) } as const;
+        if ((await tell('retry', call, 'it is all still owed', lift)) === 202)
           count('holds lifted', call);
-      } else if (way === 'outside' && !outcomeUnknown && !paymentUnread) {
+      } else if (isOutside && amountDue !== undefined) {
         product.stripe?.spare(call.orderId);
-        if ((await tell('resolve', call, 'by bank transfer', { paidOutside: true }, due)) === 202)
+        if (
+          (await tell('resolve', call, 'by bank transfer', {
+            paidOutside: true,
+            amount: amountDue,
+          })) === 202
+        )
           count('holds paid outside', call);
       } else {
         await payAtProvider(call, way === 'part' ? Math.ceil(due * 0.4) : due, due);

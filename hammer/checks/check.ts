@@ -1,4 +1,5 @@
 import type { Journal } from '../journal.ts';
+import { DEBT_RULES } from './debts.ts';
 import { DECISION_RULES } from './decisions.ts';
 import { factsOf } from './facts.ts';
 import { HELD_CALL_RULES } from './held-calls.ts';
@@ -17,6 +18,7 @@ const RULES = [
   ...WEBHOOK_RULES,
   ...MONEY_RULES,
   ...HELD_CALL_RULES,
+  ...DEBT_RULES,
   ...SHOP_STEP_RULES,
   ...DECISION_RULES,
 ];

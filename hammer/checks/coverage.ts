@@ -151,7 +151,7 @@ const RESPONSES: readonly (readonly [string, RegExp])[] = [
   ['a refund beyond the charge', /^422 .*refund-exceeds-charge/],
   ['a return beyond the order', /^422 .*restock-exceeds-order/],
   ['a return without money', /^201 .*refundId.*"amount":0,/],
-  ['a refund that the provider rejected', /^422 .*refund-failed/],
+  ['a refund that the provider rejected', /^422 (?!.*withdrawn).*refund-failed/],
   ['an operator action on a refund', /^202 .*"needsAttention"/],
 ];
 

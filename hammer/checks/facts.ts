@@ -9,6 +9,7 @@ import type {
   Journal,
   OpenPayment,
   OrderDocument,
+  Overpayment,
   PaymentLine,
   ProviderChanges,
   ReceivedEvent,
@@ -28,6 +29,9 @@ export const byHandKeyOf = (orderId: string, step: string): string => `by-hand:$
 /** The attention of a cancelled order whose money the provider still holds. */
 export const MONEY_KEPT = 'money-kept';
 
+/** The attention of an order whose customer may be paid twice. */
+export const OVERPAID = 'overpaid';
+
 /** The demo service gives such a refund its ID as the key. */
 export const isDashboardRefund = ({ key }: { readonly key: string }): boolean =>
   key.startsWith(OUTSIDE) || key.startsWith('re_');
@@ -36,7 +40,7 @@ export const isDashboardRefund = ({ key }: { readonly key: string }): boolean =>
 export const isOfRefund = ({ key }: { readonly key: string }): boolean => key.startsWith('REF-');
 
 export interface Request extends Timed<Invoke> {
-  readonly response: ResponseEntry | undefined;
+  readonly response: Timed<ResponseEntry> | undefined;
 }
 
 /** All requests with one tenant and key. */
@@ -108,13 +112,15 @@ export interface Facts {
   /** Those of them whose call the service may have taken. */
   readonly sentByHand: ReadonlySet<string>;
   readonly dues: readonly Timed<DueEntry>[];
+  /** Those that operators have seen, and those that the orders show at the end. */
+  readonly overpayments: readonly (Overpayment & { readonly orderId: string })[];
   readonly explained: readonly ExplainEntry[];
   /** The Unix time from which `atMs` counts. */
   readonly epochMs: number;
 }
 
 export function factsOf(journal: Journal): Facts {
-  const responses = new Map<number, ResponseEntry>();
+  const responses = new Map<number, Timed<ResponseEntry>>();
   for (const entry of journal) if (entry.type === 'ok') responses.set(entry.id, entry);
   const all = journal.flatMap((entry) =>
     entry.type === 'invoke' ? [{ ...entry, response: responses.get(entry.id) }] : [],
@@ -172,6 +178,11 @@ export function factsOf(journal: Journal): Facts {
       byHand.flatMap((one) => (one.response?.status === 400 ? [] : (one.downstreamKey ?? []))),
     ),
     dues,
+    overpayments: journal.flatMap((entry) => {
+      if (entry.type !== 'overpaid' && entry.type !== 'order') return [];
+      const causes = entry.type === 'order' ? entry.document?.overpaid : entry.causes;
+      return (causes ?? []).map((one) => ({ ...one, orderId: entry.orderId }));
+    }),
     explained: journal.filter((entry) => entry.type === 'explain'),
     epochMs: (plan?.nowMs ?? 0) - (plan?.atMs ?? 0),
   };
@@ -280,6 +291,10 @@ export const isCompensatedOutside = ({ steps }: OrderDocument): boolean =>
 
 export const isResolved = ({ steps }: RefundDocument): boolean =>
   steps.some(({ name, state }) => name === 'refund' && state === 'resolved');
+
+/** Whether its call was withdrawn. If that was in flight and has paid, the refund has failed first and then succeeded. */
+export const isWithdrawn = ({ failureCode }: RefundDocument): boolean =>
+  failureCode === 'withdrawn';
 
 /** What operators have paid outside the provider for these refunds. They pay what their resolve says is left. */
 export const paidOutsideOf = (refunds: readonly RefundDocument[]): number =>

@@ -1,7 +1,7 @@
 /** Judges stopped and held calls by the provider's ledger and by what the operators have seen and sent. */
 import type { PaymentLine } from '../journal.ts';
-import { byHandKeyOf, groupBy, isDashboardRefund, isOfRefund } from './facts.ts';
-import { paidOutsideOf, totalOf } from './facts.ts';
+import { byHandKeyOf, groupBy, isDashboardRefund, isOfRefund, isResolved } from './facts.ts';
+import { isWithdrawn, paidOutsideOf, totalOf } from './facts.ts';
 import type { Facts } from './facts.ts';
 import { broken } from './violation.ts';
 import type { Rule } from './violation.ts';
@@ -11,7 +11,7 @@ export const IN_FLIGHT_MS = 4_000;
 
 /** The faults that keep a call in flight for as long as they last. */
 const DELAYS_CALLS =
-  /^(pause:(worker|payment)|hold:refund|interrupt:repair|swizzle)|workers-payment$/;
+  /^(pause:(worker|payment)|hold:refund|overtake:refund|dashboard:mid-refund|interrupt:repair|swizzle)|workers-payment$/;
 
 /** Stripe's times are rounded up to the end of their second. */
 const ROUNDING_MS = 999;
@@ -28,9 +28,23 @@ export const HELD_CALL_RULES: readonly Rule[] = [
         const named = requests.flatMap((one) =>
           one.refundId === refundId ? (one.inAdditionTo ?? []) : [],
         );
+        const told = requests.filter(
+          (one) => one.orderId === orderId && one.atMs <= Date.parse(sent.createdAt) - epochMs,
+        );
+        const resolved = listedRefunds.filter(
+          (one) =>
+            one.refundId !== refundId &&
+            isResolved(one) &&
+            told.some(
+              (asked) => asked.request === 'resolve-refund' && asked.refundId === one.refundId,
+            ),
+        );
         for (const other of lines.filter(isDashboardRefund)) {
           const { id = other.key } = other;
           if (earliestOf(other) <= Date.parse(createdAt) || named.includes(id)) continue;
+          // A Dashboard refund of 10 stops nothing once it has paid the resolve of another 10, or a failed refund.
+          if (other.amount <= totalOf(resolved) || told.some(({ paidBy }) => paidBy?.includes(id)))
+            continue;
           if (isSentAfter(facts, sent, Date.parse(other.createdAt) - epochMs))
             yield broken('I26', `${refundId} was sent beside ${id}, which no retry named`, orderId);
         }
@@ -94,8 +108,15 @@ export const HELD_CALL_RULES: readonly Rule[] = [
     const eventsOf = groupBy(events, ({ orderId, eventType }) => `${orderId} ${eventType}`);
     for (const { orderId, listedRefunds } of orders.values()) {
       const of = (type: string) => eventsOf.get(`${orderId} refund.${type}`) ?? [];
+      const isPaidLate = (id: string): boolean =>
+        listedRefunds.some(
+          (one) => one.refundId === id && isWithdrawn(one) && one.status === 'succeeded',
+        );
       const standing = of('succeeded')
-        .filter(({ subject }) => !of('failed').some((one) => one.subject === subject))
+        .filter(
+          ({ subject }) =>
+            isPaidLate(subject) || !of('failed').some((one) => one.subject === subject),
+        )
         .map(({ eventId, amount = 0 }) => [eventId, { amount }] as const);
       const announced = totalOf([...new Map(standing).values()]);
       const paid = totalOf(paidOf.get(orderId) ?? []) + paidOutsideOf(listedRefunds);
@@ -105,10 +126,15 @@ export const HELD_CALL_RULES: readonly Rule[] = [
   },
 ];
 
-const earliestOf = ({ createdAt }: PaymentLine): number => Date.parse(createdAt) - ROUNDING_MS;
+export const earliestOf = ({ createdAt }: PaymentLine): number =>
+  Date.parse(createdAt) - ROUNDING_MS;
 
 /** Whether the line is too late for a call that was in flight at that time of the run. */
-function isSentAfter({ faults, epochMs }: Facts, line: PaymentLine, sinceMs: number): boolean {
+export function isSentAfter(
+  { faults, epochMs }: Facts,
+  line: PaymentLine,
+  sinceMs: number,
+): boolean {
   const sentMs = earliestOf(line) - epochMs;
   const delays = faults
     .filter(({ name }) => DELAYS_CALLS.test(name))

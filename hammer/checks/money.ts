@@ -5,6 +5,7 @@ import {
   isCompensatedOutside,
   isDashboardRefund,
   isResolved,
+  OVERPAID,
   paidOutsideOf,
   sum,
 } from './facts.ts';
@@ -170,7 +171,11 @@ export function moneyFlaws(
   const comparisons = {
     amountRefunded: [amountRefunded, money.refunded + paidOutside],
     amountKept: [amountKept, kept],
-    attention: [`[${attention.join()}]`, kept > 0 ? '[money-kept]' : '[]'],
+    // I31 judges `overpaid`.
+    attention: [
+      `[${attention.filter((one) => one !== OVERPAID).join()}]`,
+      kept > 0 ? '[money-kept]' : '[]',
+    ],
     dispute: [nameOf(dispute), nameOf(money.dispute)],
   } as const;
   return Object.entries(comparisons).flatMap(([field, [shown, wanted]]) =>

@@ -205,13 +205,13 @@ const PROBLEM_OF_REASON: Readonly<Record<string, string>> = {
 /** The problem types of each status. An empty list allows any body. */
 type Responses = Readonly<Record<number, readonly string[]>>;
 
-const OF_KEYED_REQUESTS: Responses = {
-  201: [],
-  202: [],
+const OF_ACTIONS: Responses = {
   // A process that resumes after a pause can time out a request.
   408: ['request-timeout'],
   503: ['store-unavailable', 'engine-unavailable', 'overloaded'],
 };
+
+const OF_KEYED_REQUESTS: Responses = { ...OF_ACTIONS, 201: [], 202: [] };
 
 /** What a well-formed request may get. */
 const RESPONSES: Partial<Record<Invoke['request'], Responses>> = {
@@ -231,8 +231,9 @@ const RESPONSES: Partial<Record<Invoke['request'], Responses>> = {
     ...OF_KEYED_REQUESTS,
     // A restock of a cancelled order that has kept money.
     400: ['validation-failed'],
-    409: ['request-in-progress', 'order-not-refundable', 'order-disputed'],
+    409: ['request-in-progress', 'order-not-refundable', 'order-disputed', 'refund-not-owed'],
     422: ['refund-exceeds-charge', 'restock-exceeds-order', 'refund-failed'],
   },
+  'withdraw-refund': { ...OF_ACTIONS, 202: [], 409: ['refund-not-owed', 'refund-not-stuck'] },
   'stripe-event': { 200: [], 408: ['request-timeout'], 503: [] },
 };

@@ -6,6 +6,7 @@ import {
   isDashboardRefund,
   isOfRefund,
   isResolved,
+  isWithdrawn,
   problemOf,
   refundIdOf,
   sum,
@@ -44,7 +45,7 @@ export const REFUND_RULES: readonly Rule[] = [
       const { dispute, failedRefunds = [] } = changes.get(orderId) ?? {};
       // The order may not have known of these yet when it admitted the refund.
       if (dispute || byStaff(orderId) > 0 || mayFail.has(orderId)) continue;
-      for (const { refundId, status } of listedRefunds) {
+      for (const { refundId, status } of listedRefunds.filter((one) => !isWithdrawn(one))) {
         if (status === 'failed' && !failedRefunds.some(({ key }) => key.startsWith(refundId)))
           yield broken('I17', `${refundId} was admitted, and the provider rejected it`, orderId);
       }
@@ -85,7 +86,9 @@ export const REFUND_RULES: readonly Rule[] = [
           ...(status === 'succeeded' && amount > 0 && isSent
             ? [`refund ${refundId}:refund ${amount}`]
             : []),
-          ...(wasPaid && items.length > 0 ? [`release ${refundId}:restock ${countOf(items)}`] : []),
+          ...(wasPaid && items.length > 0 && !isWithdrawn(refund)
+            ? [`release ${refundId}:restock ${countOf(items)}`]
+            : []),
         ];
       });
       const actual = lines.map((line) =>
@@ -198,9 +201,12 @@ function flawOf(
   const { amount = refund.amount, response: last } = requests.at(-1) ?? {};
   if (amount !== refund.amount) return `asked for ${amount}, and got ${refund.amount}`;
   const end = last && statusOf(last);
-  // A stored response never changes, so it still reports the success of a refund that failed later.
+  // A stored response never changes, so it still reports the success of a refund that failed later, or the
+  // failure of a withdrawn one whose call has paid.
   const isOutdated =
-    end === 'succeeded' && refund.status === 'failed' && hasFailedLate(changes, refund);
+    end === 'succeeded'
+      ? refund.status === 'failed' && hasFailedLate(changes, refund)
+      : end === 'failed' && isWithdrawn(refund);
   if (end !== refund.status && !isOutdated)
     return `ends as ${end ?? 'open'}, and its refund is ${refund.status}`;
   const finals = new Set(

@@ -27,9 +27,12 @@ export type Invariant =
   | 'I23' // A charged order has passed the shop's check. Each of the shop's steps is in effect once if it is confirmed, and otherwise not at all.
   | 'I24' // No order is confirmed after its money was known to be gone.
   | 'I25' // Every cancelled order has a cause in the journal.
-  | 'I26' // No refund is sent beside a later Dashboard refund that no retry has named, unless its call was in flight.
+  | 'I26' // No refund is sent beside a later Dashboard refund that no operator has named or used up, unless its call was in flight.
   | 'I27' // While a hold says what is due, its call is not sent, and no more than that is paid outside.
   | 'I28' // The events of an order's refunds count each unit that was paid once.
+  | 'I29' // A withdrawn call is not sent, restocked or counted. If it was in flight and pays, the order is `overpaid`.
+  | 'I30' // The refunds that replace a failed one never exceed what it owed.
+  | 'I31' // An order is `overpaid` only for a cause that the ledger and the operators' requests confirm.
   | 'API'; // Every response keeps the contract: no 500, and no 503 without `Retry-After`.
 
 export interface Violation {

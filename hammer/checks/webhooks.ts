@@ -1,5 +1,5 @@
 import type { OrderDocument, ReceivedEvent, RefundDocument } from '../journal.ts';
-import { collect, groupBy, hasFailedLate, MONEY_KEPT } from './facts.ts';
+import { collect, groupBy, hasFailedLate, isWithdrawn, MONEY_KEPT, OVERPAID } from './facts.ts';
 import { broken } from './violation.ts';
 import type { Rule } from './violation.ts';
 
@@ -29,6 +29,7 @@ export const WEBHOOK_RULES: readonly Rule[] = [
         types: [
           `refund.${refund.status}`,
           ...(hasFailedLate(changes, refund) ? ['refund.succeeded'] : []),
+          ...(isWithdrawn(refund) ? ['refund.failed'] : []),
         ],
       }));
       for (const { subject, types } of [
@@ -61,7 +62,10 @@ export const WEBHOOK_RULES: readonly Rule[] = [
       const failures = [...listedRefunds, ...reportedRefunds].filter(
         ({ status }) => status === 'failed',
       );
-      const allowed = topic === MONEY_KEPT ? failures.length + (document?.dispute ? 1 : 0) : 1;
+      // Any refund, and a dispute, can be a new cause of `overpaid`.
+      const causes = topic === OVERPAID ? [...listedRefunds, ...reportedRefunds] : failures;
+      const mayRecur = topic === MONEY_KEPT || topic === OVERPAID;
+      const allowed = mayRecur ? causes.length + (document?.dispute ? 1 : 0) : 1;
       if ((ids.get(nameOf(event))?.size ?? 0) > allowed)
         yield broken('I19', `${nameOf(event)} came under several ids`, orderId);
       if (bodies.get(eventId)?.size !== 1)
@@ -101,8 +105,9 @@ export function eventsOwed(
   return [
     ...ends.filter(({ eventType }) => FINAL_EVENT.test(eventType)),
     ...(dispute ? [{ eventType: 'order.disputed', subject, topic: dispute.status }] : []),
-    ...(attention.includes(MONEY_KEPT)
-      ? [{ eventType: 'order.needs_attention', subject, topic: MONEY_KEPT }]
-      : []),
+    ...attention
+      .filter((one) => one === MONEY_KEPT || one === OVERPAID)
+      .slice(0, 1)
+      .map((topic) => ({ eventType: 'order.needs_attention', subject, topic })),
   ].map(nameOf);
 }

@@ -59,12 +59,20 @@ const untilStuck: Act = ({ product }, { orderId }) => {
   return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`);
 };
 
-/** Refunds the whole order at the provider, which must then reject the admitted refund that an operator sends in addition. */
+/** Staff refund 80% while the call of a third is in flight. The provider rejects that call, and 20% stays owed. */
 const overtake: Act = async ({ clients, payment }, { orderId, key }) => {
-  await clients.refunds.refundOutside(orderId, key.order.body.amount);
+  await clients.refunds.refundOutside(orderId, Math.ceil(key.order.body.amount * 0.8));
   await payment.set([]);
+  await payment.release();
   // The first request got a 202. Overtime goes on until a client has seen the rejection.
-  await clients.refunds.replay(key, TIMEOUT_MS);
+  await clients.refunds.replay(key, IN_FLIGHT_MS);
+};
+
+/** Staff refund a tenth while a call is in flight. Both are paid, so the order is overpaid. */
+const refundMeanwhile: Act = async ({ clients }, { orderId, key }) => {
+  await clients.refunds.refundOutside(orderId, Math.ceil(key.order.body.amount / 10));
+  // Stripe's times are in seconds, and the order must know which refund came first.
+  await sleep(1_000);
 };
 
 /** The shares of an order that its client asks for, and how much staff refund for their sum. */
@@ -73,6 +81,8 @@ const BESIDE = [
   ['Dashboard refunds of the sum of two unsent refunds', [0.2, 0.1], 1],
   ['Dashboard refunds of more than an unsent refund', [0.2], 1.5],
   ['Dashboard refunds of a part of an unsent refund', [0.3], 0.7],
+  // The unsent refund then no longer fits.
+  ['Dashboard refunds of more than an unsent refund', [0.3], 2.8],
 ] as const;
 
 /**
@@ -93,7 +103,7 @@ const refundBeside: PlannedFault = {
       const [action, shares, factor] = BESIDE[index] ?? BESIDE[0];
       const amounts = shares.map((share) => Math.ceil(planned.body.amount * share));
       const keys = amounts.map((amount) =>
-        clients.refunds.newKey(orderId, planned, { restock: false, amount }),
+        clients.refunds.newKey(orderId, planned, { restock: amounts.length === 1, amount }),
       );
       if (!(await untilCalled(context, payment, keys, 'refund'))) return;
       // Stripe's times are in seconds, and the checker must know that the requests came first.
@@ -127,11 +137,8 @@ export const REFUND_FAULTS = {
       { operation: 'refund', fault: 'error-before', status: 400 },
       untilStuck,
     ),
-    duringRefund(
-      'overtake:refund',
-      { operation: 'refund', fault: 'error-before', status: 503 },
-      overtake,
-    ),
+    duringRefund('overtake:refund', { operation: 'refund', fault: 'hold' }, overtake),
+    duringRefund('dashboard:mid-refund', { operation: 'refund', fault: 'hold' }, refundMeanwhile),
     refundBeside,
   ],
   inventory: [
@@ -181,7 +188,7 @@ function untilCalled(
     const calls = await control.calls();
     return calls.some((call) => call.orderId === keys[0]?.orderId && call.operation === operation);
   };
-  return tryUntil(async () => (await isCalled()) && unknown().length === 0, TIMEOUT_MS, 200);
+  return tryUntil(async () => (await isCalled()) && unknown().length === 0, TIMEOUT_MS, 100);
 }
 
 /** Refunds a confirmed order, and acts while `fault` keeps one of the refund's calls from ending. */

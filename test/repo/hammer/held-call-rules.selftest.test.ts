@@ -51,10 +51,34 @@ describe('checker.selftest: stopped and held calls', () => {
       ['is caught if a retry names another', 30, told(25, { inAdditionTo: ['re_2'] }), BESIDE],
       ['is caught during a fault that delays no call', 30, fault('kill:api'), BESIDE],
       ['is allowed if a retry names it', 30, told(25, { inAdditionTo: ['re_1'] }), []],
+      [
+        'is allowed if that has paid a failed refund',
+        30,
+        told(25, { request: 'decide-refund', refundId: 'REF-3', paidBy: ['re_1'] }),
+        [],
+      ],
       ['is allowed if its call was in flight', 22, [], []],
       ['is allowed if a pause kept its call in flight', 30, fault('pause:worker'), []],
     ] as const) {
       it(what, () => assert.deepEqual(findingsOf(sentRun(sentAt, 20), later), findings));
+    }
+
+    for (const [amount, findings] of [
+      [10, []],
+      [9, BESIDE],
+    ] as const) {
+      it(`is ${findings.length > 0 ? 'caught' : 'allowed'} if a resolve has used up ${amount} of its 10`, () => {
+        const run = sentRun(30, 20);
+        const steps = [{ name: 'refund', state: 'resolved' }];
+        changeDocument(run, CONFIRMED, {}, [OWN, { ...OWN, refundId: 'REF-3', amount, steps }]);
+
+        const found = findingsOf(run, told(25, { request: 'resolve-refund', refundId: 'REF-3' }));
+
+        assert.deepEqual(
+          found.filter((one) => one.startsWith('I26')),
+          findings,
+        );
+      });
     }
 
     it('is allowed if it was requested later', () => {

@@ -35,6 +35,6 @@ describe("the hammer's refund faults", () => {
 
     await overtake?.cause(context as unknown as FaultContext);
 
-    assert.deepEqual(events.slice(0, 4), ['fail calls', 'refund 900 of o1', 'heal', 'ask for r1']);
+    assert.deepEqual(events.slice(0, 4), ['fail calls', 'refund 720 of o1', 'heal', 'ask for r1']);
   });
 });
