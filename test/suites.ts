@@ -201,6 +201,7 @@ const SUITES = {
       'pacing/whole-grid',
       'client/behind-proxy',
       'e2e/managed-servers',
+      'console/account',
       'console/console',
       'console/dialogs',
       'console/money',

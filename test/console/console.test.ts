@@ -23,7 +23,6 @@ const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const REJECT_REFUNDS = [{ operation: 'refund', fault: 'error-before', status: 400 }];
 const MARKUP = '<img src="x" alt="markup"><b>bold</b>';
-const OUTSIDE = 'Outside the provider';
 const TIMEOUT_MS = 60_000;
 
 describe('support console', function () {
@@ -219,7 +218,6 @@ describe('support console', function () {
     const userId = randomUUID();
     await open(await place({ userId, metadata: { email: userId } }));
 
-    await page.getByRole('region', { name: 'Customer' }).getByText('Details').click();
     await press('Erase personal data');
     await press('Erase');
 
@@ -274,7 +272,7 @@ describe('support console', function () {
 
     await sees(entries(), 'Refund of $45.00 failed', 'Failure code');
     await sees(page.getByRole('status'), 'The refund of $45.00 has failed');
-    await press('Refund');
+    await press('Replace');
     await page.getByLabel('Amount').fill('5');
     await press('Refund $5.00');
     await moneyIs('Charged $45.00, refund of $5.00 pending (insufficient_funds)');
@@ -303,12 +301,11 @@ describe('support console', function () {
     await linkTo(orderId).click();
     const earlier = await refundCalls(orderId);
     await act('Retry', 'one more try');
-    await sees(main(), 'A retry was requested on', 'If it succeeds');
-    assert.doesNotMatch(await main().innerText(), /still stuck/);
+    await sees(main(), 'The retry failed on');
     // A resolve during the retry's call would leave the refund's outcome unknown.
     await until(async () => (await refundCalls(orderId)) > earlier);
     await untilIdle(stack.temporal, await refundWorkflowOf(orderId));
-    await act('Resolve', 'paid by bank transfer', OUTSIDE);
+    await act('Pay outside', 'paid by bank transfer');
 
     await moneyIs('Charged $45.00, refund of $45.00 left to an operator');
     await sees(entries(), 'Operator chose to resolve', 'ops', 'paid by bank transfer');
@@ -340,8 +337,8 @@ describe('support console', function () {
 
     await stickRefund(1_000);
     await open(orderId);
-    await act('Resolve', 'in the dashboard', 'Through the provider');
-    await sees(main(), 'A resolve holds this call', 'Pay $10.00 now, as a refund');
+    await act('Resolve', 'in the dashboard');
+    await sees(main(), 'Refund of $10.00 is held', 'Pay $10.00 now, as a refund');
     await checkPage(page, 'held-refund');
     await confirm('Lift the hold and retry');
     await moneyIs('Charged $45.00, refunded $10.00');
@@ -359,26 +356,22 @@ describe('support console', function () {
 
     await stickRefund(300);
     await page.reload();
-    await act('Resolve', 'in the dashboard', 'Through the provider');
+    await act('Resolve', 'in the dashboard');
     await confirm('Pay outside');
     await sees(main(), 'Pay $3.00 now, outside the provider');
     assert.deepEqual(await paid(), [1_000, 200, 500]);
   });
 
-  it('asks which way the money of a resolve goes, and has no default', async () => {
+  it('tells the operator of a resolve that a bank transfer has its own button', async () => {
     const orderId = await place(SOLD_OUT);
     await rehearse(orderId, 'refund-result', { status: 'failed' });
     await open(orderId);
 
-    await button('Resolve').click();
-    await dialog().getByLabel('Reason').fill('bank transfer');
-    await page.keyboard.press('Enter');
-    // The browser stops the form, and moves to the first field that lacks a value.
-    await until(() => hasFocus(dialog().getByLabel('Through the provider')));
-    assert.equal(await dialog().getByRole('radio', { checked: true }).count(), 0);
-    await dialog().getByLabel(OUTSIDE).check();
+    await press('Resolve');
+    await sees(dialog(), '$45.00 is left to pay', 'For a bank transfer', 'choose Pay outside');
     await checkPage(page, 'resolve-way');
-    await page.keyboard.press('Enter');
+    await press('Close');
+    await act('Pay outside', 'bank transfer');
 
     await sees(entries(), 'Operator chose to resolve', 'Outside the provider');
   });
@@ -449,11 +442,11 @@ describe('support console', function () {
     await moneyIs('Charged $45.00, $45.00 not returned: needs an operator');
     await takeScreenshot(page, 'money-kept');
 
-    await button('Refund').click();
+    await press('Start a new refund');
     await page.getByLabel('Amount').fill('5');
     await page.keyboard.press('Enter');
     await sees(main(), 'Return of $40.00 needs an operator');
-    await act('Resolve', 'bank transfer', OUTSIDE);
+    await act('Pay outside', 'bank transfer');
 
     await moneyIs('Charged $45.00, refunded $5.00, refund of $40.00 left to an operator');
   });
@@ -483,9 +476,9 @@ describe('support console', function () {
     );
     await open(String(json['orderId']));
 
-    await act('Resolve', 'the provider is down', 'Through the provider');
+    await act('Resolve', 'the provider is down');
 
-    await sees(page.locator('.instruction'), 'Check the provider first', 'takes effect by itself');
+    await sees(page.locator('.debt'), 'Check the provider first', 'takes effect by itself');
 
     // A bare signal counts on the operator's word.
     await stack.temporal.workflow
@@ -505,14 +498,14 @@ describe('support console', function () {
 
     await enter(linkTo(orderId));
     await moneyIs('Charged $45.00, refund needs an operator');
-    await enter(button('Resolve'));
+    await enter(button('Pay outside'));
     await dialog().waitFor();
     await page.keyboard.press('Escape');
     await dialog().waitFor({ state: 'detached' });
-    await enter(button('Resolve'));
+    await enter(button('Pay outside'));
     await dialog().waitFor();
     await page.keyboard.type('refunded by bank transfer');
-    for (const key of ['Tab', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
+    await page.keyboard.press('Enter');
 
     await moneyIs('Charged $45.00, refund left to an operator');
     assert.ok(await hasFocus(page.getByRole('heading', { level: 1 })));
@@ -544,7 +537,7 @@ describe('support console', function () {
     await open(stuck);
 
     await useTokens('demo-token', '');
-    await sees(main(), 'This token cannot retry or resolve it');
+    await sees(main(), 'This token cannot act on it');
     await open(confirmed);
     await press('Refund');
     await press('Refund $45.00');
@@ -857,11 +850,10 @@ describe('support console', function () {
     await page.keyboard.press('Enter');
   }
 
-  async function act(action: 'Retry' | 'Resolve', reason: string, way?: string): Promise<void> {
+  async function act(action: 'Retry' | 'Resolve' | 'Pay outside', reason: string): Promise<void> {
     await press(action);
-    if (way !== undefined) await dialog().getByLabel(way).check();
     await dialog().getByLabel('Reason').fill(reason);
-    await dialog().getByRole('button', { name: action }).dblclick();
+    await dialog().locator('[type=submit]').dblclick();
     await dialog().waitFor({ state: 'detached' });
   }
 

@@ -90,7 +90,13 @@ describe('the dialogs of the support console', function () {
 
       await confirm('Retry');
 
-      await sees(dialog(), 'has changed', 'a refund of $2.00 at the provider', 'in addition to');
+      await sees(
+        dialog(),
+        'has changed',
+        '$12.00 in all',
+        'at the provider: $2.00',
+        'in addition to',
+      );
       assert.doesNotMatch(await dialog().innerText(), /cannot take effect twice/);
       assert.equal(await page.getByLabel('Reason').inputValue(), 'the provider is back');
       assert.equal((await refunds())[0]?.steps[0]?.interventions, undefined);
@@ -104,9 +110,9 @@ describe('the dialogs of the support console', function () {
       await openDialog('Pay outside');
       await page.getByLabel('Reason').fill('bank transfer');
       await stopPolling();
-      await refund({ amount: 1500 });
+      await refund({ replaces: (await refunds())[0]?.refundId });
 
-      await confirm('Resolve');
+      await confirm('Take on $15.00');
 
       await sees(dialog(), 'no longer applies', 'refunded $15.00');
       assert.equal((await read()).amountRefunded, 1500);
@@ -139,8 +145,7 @@ describe('the dialogs of the support console', function () {
       await checkPage(page, 'lost-response');
       await confirm('Close');
 
-      await press('Refund');
-      await page.getByLabel('Amount').fill('15');
+      await press('Replace');
       await confirm('Refund $15.00');
 
       await sees(notice(), 'The refund of $15.00 succeeded');
@@ -231,7 +236,6 @@ describe('the dialogs of the support console', function () {
         await placeStuck();
         await openDialog('Resolve');
         await page.getByLabel('Reason').fill('closed card');
-        await page.getByLabel('Through the provider').check();
         await justBefore('**/resolve', () => resolve({ paidOutside }));
 
         await confirm('Resolve');
@@ -254,14 +258,37 @@ describe('the dialogs of the support console', function () {
 
     it('says why money cannot be paid outside the provider', async () => {
       await placeWithStuckRefund();
-      await rehearse('dispute', { amount: 4500 });
-      await openDialog('Resolve');
+      await openDialog('Pay outside');
       await page.getByLabel('Reason').fill('closed card');
-      await page.getByLabel('Outside the provider').check();
+      await justBefore('**/resolve', () => rehearse('dispute', { amount: 4500 }));
 
-      await confirm('Resolve');
+      await confirm('Take on $10.00');
 
-      await seesStaffWords('Nothing was stored, so do not pay', 'The payment is disputed');
+      await seesStaffWords('no longer applies', 'Pay nothing', 'in a dispute');
+    });
+
+    it('says that another amount is due, and shows it', async () => {
+      await placeWithStuckRefund();
+      await openDialog('Pay outside');
+      await page.getByLabel('Reason').fill('closed card');
+      await justBefore('**/resolve', () => rehearse('refunds', { amount: 700 }));
+
+      await confirm('Take on $10.00');
+
+      await seesStaffWords('Nothing was stored, so do not pay', 'Another amount', 'Take on $3.00');
+    });
+
+    it('sends no retry that the provider’s refunds have just ruled out', async () => {
+      await placeWithStuckRefund();
+      await rehearse('refunds', { amount: 200 });
+      await openDialog('Retry');
+      await page.getByLabel('Reason').fill('owed both');
+      await page.getByLabel('in addition to').check();
+      await justBefore('**/retry', () => rehearse('refunds', { amount: 3800 }));
+
+      await confirm('Retry');
+
+      await seesStaffWords('no longer applies', 'cannot be sent in addition');
     });
 
     it('asks to remove a card number', async () => {
@@ -288,17 +315,17 @@ describe('the dialogs of the support console', function () {
     }
   });
 
-  it('does not ask how the customer gets the money if a hold took none', async () => {
+  it('offers no payment outside if an authorization took no money', async () => {
     const api = await stack.startApi({ PAYMENT_CAPTURE: 'manual' });
     await placeStuck({ api });
     await openDialog('Resolve');
-    assert.equal(await dialog().getByRole('radio').count(), 0);
+    assert.equal(await page.getByText('Pay outside').count(), 0);
     await checkPage(page, 'resolve-hold');
 
     await page.getByLabel('Reason').fill('released in the dashboard');
     await confirm('Resolve');
 
-    await sees(notice(), 'The resolve was requested');
+    await sees(notice(), 'Pay nothing');
   });
 
   describe('before an erasure', () => {
@@ -318,7 +345,7 @@ describe('the dialogs of the support console', function () {
       await openErase();
 
       await sees(firstParagraph(), 'may still be owed money');
-      await sees(dialog(), 'Pay $45.00 now');
+      await sees(dialog(), 'Grace took on $45.00');
       await checkPage(page, 'erase-owed');
     });
 
@@ -351,7 +378,6 @@ describe('the dialogs of the support console', function () {
 
     async function openErase(): Promise<void> {
       await open();
-      await page.getByRole('region', { name: 'Customer' }).getByText('Details').click();
       await press('Erase personal data');
       await dialog().waitFor();
     }

@@ -48,22 +48,21 @@ describe('what the console says about money', () => {
 
     await hasLabel('Refund failed');
 
-    await sees(main(), `Refund of $15.00 ${NOT_REACHED}`, 'make a new refund of $15.00');
-    assert.equal(await button('Pay outside').count(), 0);
+    await sees(main(), `Refund of $15.00 ${NOT_REACHED}`, 'a new refund of $15.00');
+    assert.deepEqual(await page.locator('.debt button').allInnerTexts(), ['Replace']);
     await checkPage(page, 'failed-refund');
   });
 
-  it('shows what remains of a failed refund, until later ones add up to it', async () => {
+  it('shows what remains of a failed refund, until its replacements add up to it', async () => {
     await place();
-    await refund({ amount: 3_000 });
+    const replaces = (await refund({ amount: 3_000 })).split('/').at(-1);
     await failRefund();
-    await refund({ amount: 2_000 });
+    await refund({ amount: 2_000, replaces });
 
     await hasLabel('Refund failed');
-    await sees(main(), `Refund of $30.00 ${NOT_REACHED}`, 'make a new refund of $10.00');
-    assert.equal(await button('Pay outside').count(), 0);
+    await sees(main(), `Refund of $30.00 ${NOT_REACHED}`, 'a new refund of $10.00');
 
-    await refund({ amount: 1_000 });
+    await refund({ amount: 1_000, replaces });
     await hasLabel('Partly refunded');
     assert.equal(await page.getByText(NOT_REACHED).count(), 0);
   });
@@ -74,6 +73,16 @@ describe('what the console says about money', () => {
 
     await operate(`${path}/resolve`, { paidOutside: true });
     await orderHas(({ attention }) => attention.length === 0);
+
+    await hasLabel('Refund left to an operator');
+  });
+
+  it('gives a compensation that is paid outside the same label', async () => {
+    await stack.payment.faults(REJECT_REFUNDS);
+    await place({ items: [{ sku: 'SOLD-OUT', quantity: 1 }] }, 'needs_attention');
+
+    await operate(`/orders/${orderId}/undo/resolve`, { step: 'payment', paidOutside: true });
+    await orderHas(({ status }) => status === 'cancelled');
 
     await hasLabel('Refund left to an operator');
   });
@@ -89,8 +98,7 @@ describe('what the console says about money', () => {
     await operate(`/orders/${orderId}/undo/resolve`, { step: 'payment' });
     await open(orderId);
 
-    await sees(page.locator('.instruction'), 'Refund of $35.00', 'Pay $35.00 now');
-    await sees(main(), 'Refund of $35.00 needs an operator');
+    await sees(page.locator('.debt'), 'Refund of $35.00 is held', 'Pay $35.00 now');
     assert.equal(await page.getByText('Refund of $45.00').count(), 0);
     await atProvider('refunds', { amount: 3_500 });
   });
@@ -193,5 +201,4 @@ describe('what the console says about money', () => {
     page.goto(`http://127.0.0.1:${stack.env['PORT'] ?? ''}/#${fragment}`);
   const main = (): Locator => page.getByRole('main');
   const rows = (): Locator => page.locator('.list tbody tr');
-  const button = (name: string): Locator => page.getByRole('button', { name, exact: true });
 });

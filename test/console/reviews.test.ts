@@ -85,15 +85,15 @@ describe('the console of a shop with a review', function () {
     await sees(page.locator('.stuck'), 'The payment service has rejected it');
     await checkBothWidths('rejected');
 
-    await page.getByRole('button', { name: 'Resolve' }).click();
-    await page.getByLabel('Outside the provider').check();
+    await page.getByRole('button', { name: 'Pay outside' }).click();
     await checkBothWidths('resolve');
     await page.getByRole('dialog').getByLabel('Reason').fill('closed card');
     await page.keyboard.press('Enter');
 
-    const instruction = 'Pay $45.00 now, outside the provider, unless someone already has';
-    await sees(page.locator('.instruction'), instruction);
-    await sees(page.locator('h1 .badge'), 'Rejected');
+    await sees(page.getByRole('status'), 'Pay $45.00 now, outside the provider');
+    await sees(page.locator('.instruction'), 'ops took on $45.00');
+    await sees(page.locator('h1 .badge'), 'Refund left to an operator');
+    const instruction = await page.locator('.instruction strong').innerText();
     assert.equal(await page.locator('.instruction, .stuck').count(), 1);
     await checkBothWidths('resolved');
     const { out } = await command(stack.env, ['status', orderId]);

@@ -45,6 +45,27 @@ describe('the console’s search', () => {
     await sees(tab.main(), 'No orders match', 'Check the text');
   });
 
+  it('finds an order by the provider’s ID of a refund, and only for its tenant', async () => {
+    const orderId = await place({});
+    const { providerRefunds } = (await tab.stack.payment.json(`/demo/orders/${orderId}/refunds`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ amount: 200 }),
+    })) as { providerRefunds: [{ id: string }] };
+    const [{ id }] = providerRefunds;
+    await tab.page.goto(`${tab.url}/#orders?q=re_none`);
+    await sees(tab.main(), 'No orders match');
+
+    await search(id);
+
+    await sees(rows(), orderId.slice(-8));
+    assert.equal(await rows().count(), 1);
+    assert.deepEqual(
+      (await tab.stack.get(`/orders?search=${id}`, 'other-token')).json['orders'],
+      [],
+    );
+  });
+
   it('finds an order by the ID of a refund, wherever that was made, and only for its tenant', async () => {
     const orderId = await place({});
     await tab.stack.send(`/orders/${orderId}/refunds`, {

@@ -24,7 +24,10 @@ const CASES: Readonly<Record<string, readonly object[]>> = {
   ],
   'Partly refunded': [{ amountRefunded: 1 }],
   Refunded: [{ amountRefunded: 4500 }],
-  'Refund left to an operator': [{ amountRefunded: 4500, amountByOperator: 4500 }],
+  'Refund left to an operator': [
+    { amountRefunded: 4500, amountByOperator: 4500 },
+    { status: 'cancelled', steps: NO_STOCK, debts: [{ next: { do: 'taken-on' } }] },
+  ],
   'Refund failed': [
     { failedRefunds: [{ amountOwed: 1 }] },
     { failedRefunds: [{ amountOwed: 1 }], amountRefunded: 1500 },

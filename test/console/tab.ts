@@ -24,14 +24,17 @@ export interface Tab {
  * Starts a stack for a `describe`, which may leave orders stuck in it, and gives each test a new tab. An error in the
  * page fails the test.
  */
-export function useTab(options: BrowserContextOptions = {}): Tab {
+export function useTab(
+  options: BrowserContextOptions = {},
+  start = () => startStack(SETTINGS),
+): Tab {
   let stack: RunningStack;
   let browser: Browser;
   let page: Page;
   const errors: Error[] = [];
   before(async function () {
     this.timeout(180_000); // builds, downloads and starts on a fresh machine
-    [stack, browser] = await Promise.all([startStack(SETTINGS), startBrowser()]);
+    [stack, browser] = await Promise.all([start(), startBrowser()]);
   });
   beforeEach(async function () {
     const context = await browser.newContext({

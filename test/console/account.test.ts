@@ -1,0 +1,568 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { Locator, Route } from 'playwright-core';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
+import { heal } from '../support/heal.ts';
+import { shortTimeoutStack } from '../support/stack.ts';
+import { until } from '../support/until.ts';
+import { checkPage, sees, takeScreenshot } from './page.ts';
+import { useTab } from './tab.ts';
+
+const REJECTED = { fault: 'error-before', status: 400 };
+const OUTAGE = { fault: 'error-before', status: 503 };
+const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
+const IN_ADDITION = 'owed this refund in addition to';
+const OTHER_MONEY = 'This refund is other money';
+
+describe('an order’s account in the console', () => {
+  const tab = useTab({}, shortTimeoutStack);
+  let orderId: string;
+
+  // A wait must fail before its test does, to say what it has missed.
+  beforeEach(function () {
+    tab.page.setDefaultTimeout(this.timeout() / 4);
+  });
+
+  describe('a stuck refund', () => {
+    it('is withdrawn if it was requested twice in an outage, and then blocks no erasure', async () => {
+      await place();
+      const [first] = await stuckRefunds([1000, 1000], OUTAGE);
+      await open();
+
+      await debts().nth(1).getByRole('button', { name: 'Withdraw' }).click();
+      await sees(dialog(), 'not owed this $10.00', 'Check the provider first');
+      await checkPage(tab.page, 'withdraw');
+      await confirm('Withdraw $10.00', 'requested twice');
+
+      await sees(result(), 'The $10.00 is withdrawn');
+      await sees(entries(), 'Operator withdrew: Refund of $10.00', 'Ada', 'requested twice');
+      await heal(tab.stack);
+      await operate(`refunds/${first}/retry`);
+      await sees(tab.page.locator('h1 .badge'), 'Partly refunded');
+      assert.deepEqual(await paid(), [1000]);
+      await tab.button('Erase personal data').click();
+      assert.doesNotMatch(await dialog().innerText(), /owed/);
+      await tab.button('Erase').click();
+      await sees(tab.main(), 'Data erased');
+    });
+
+    it('is withdrawn from a colleague’s hold, with nothing to check after a rejection', async () => {
+      await place();
+      await heldRefund(1000, 'Ben');
+      await open();
+
+      await tab.button('Withdraw').click();
+      await sees(dialog(), 'This lifts the hold', 'Ben');
+      assert.doesNotMatch(await dialog().innerText(), /Check the provider/);
+      await confirm('Withdraw $10.00');
+
+      await sees(debts(), 'an operator has withdrawn it');
+      await sees(lifts(), 'Ada (token ops) has lifted the hold of Ben');
+    });
+
+    for (const state of ['stuck', 'held']) {
+      it(`is listed by the Refund dialog while ${state}, and then names the later refund`, async () => {
+        await place();
+        await (state === 'held' ? heldRefund(1000) : stuckRefunds([1000]));
+        await heal(tab.stack);
+        await open();
+
+        await tab.button('Refund').click();
+        await sees(dialog(), `A refund of $10.00 is ${state}`, 'retry or withdraw');
+        await tab.page.getByLabel('Amount').fill('10');
+        await tab.button('Refund $10.00').click();
+        await missingAnswer().waitFor();
+        assert.equal((await refunds()).length, 1);
+        await checkPage(tab.page, `refund-beside-${state}`);
+        await tab.page.getByLabel(OTHER_MONEY).check();
+        await tab.button('Refund $10.00').click();
+
+        await sees(result(), 'The refund of $10.00 succeeded');
+        const check = `Check first whether the later refund ${(await refunds())[1]!.refundId}`;
+        await sees(debts(), check);
+        await debts().getByRole('button', { name: /retry/i }).click();
+        await sees(dialog(), 'Retry: Refund of $10.00', check);
+      });
+    }
+
+    it('takes only what is due outside: $3 and $5 of $10 and $5, after $7 in the dashboard', async () => {
+      await place();
+      await stuckRefunds([1000, 500]);
+      const id = await atProvider('refunds', { amount: 700 });
+      await open();
+      await sees(debts(), 'Refund of $10.00', `$7.00 (${id})`);
+      await checkPage(tab.page, 'stopped');
+
+      await debts().first().getByRole('button', { name: 'Pay outside' }).click();
+      await sees(dialog(), '$3.00 is left to pay', `count as this money: $7.00 (${id})`);
+      await checkPage(tab.page, 'pay-outside');
+      await confirm('Take on $3.00');
+      await sees(result(), 'Pay $3.00 now, outside the provider');
+      await debts().nth(1).getByRole('button', { name: 'Pay outside' }).click();
+      await confirm('Take on $5.00');
+
+      await sees(result(), 'Pay $5.00 now, outside the provider');
+      await until(async () => (await read()).attention.length === 0);
+      assert.equal((await read()).amountRefunded, 1500);
+    });
+
+    it('is paid outside in full if the dashboard’s refund is other money', async () => {
+      await place();
+      await stuckRefunds([1000]);
+      const id = await atProvider('refunds', { amount: 700 });
+      await open();
+
+      await tab.button('Pay outside').click();
+      await tab.page.getByLabel(IN_ADDITION).check();
+      await sees(dialog(), '$10.00 is left to pay');
+      assert.doesNotMatch(await dialog().innerText(), /count as this money/);
+      await confirm('Take on $10.00');
+
+      await sees(entries(), 'Operator chose to resolve', 'In addition to', id);
+      await until(async () => (await read()).amountRefunded === 1700);
+    });
+
+    it('has no retry if $40 is refunded in the dashboard, and can be resolved in addition', async () => {
+      await place();
+      await stuckRefunds([1000]);
+      await atProvider('refunds', { amount: 4000 });
+      await open();
+
+      await sees(debts(), 'It cannot be sent in addition');
+      assert.deepEqual(await buttons(), ['Resolve', 'Withdraw']);
+      await tab.button('Resolve').click();
+      await sees(dialog(), 'Nothing is left to pay', '$40.00');
+      await tab.page.getByLabel(IN_ADDITION).check();
+      await sees(dialog(), '$5.00 is left to pay');
+      await confirm('Resolve');
+
+      await sees(result(), 'Pay $5.00 now');
+    });
+
+    for (const [end, fault, text] of [
+      ['succeeds', undefined, 'Partly refunded'],
+      ['is rejected', REJECTED, 'The retry failed on'],
+    ] as const) {
+      it(`stops saying that a retry was requested once it ${end}`, async () => {
+        await place();
+        const [refundId] = await stuckRefunds([1000]);
+        await failCalls(OUTAGE);
+        await open();
+        await tab.button('Retry').click();
+        await confirm('Retry');
+        await sees(result(), 'The retry was requested');
+
+        await (fault ? failCalls(fault) : heal(tab.stack));
+        // The call may have ended on its own schedule.
+        await tab.stack.send(`/orders/${orderId}/refunds/${refundId}/retry`, asOperator());
+
+        await sees(tab.main(), text);
+        assert.doesNotMatch(await tab.main().innerText(), /retry was requested/);
+      });
+    }
+  });
+
+  describe('a hold', () => {
+    it('says "$19.00 in all" before it is lifted with $9 paid', async () => {
+      await place();
+      await heldRefund(1000);
+      await atProvider('refunds', { amount: 900 });
+      await heal(tab.stack);
+      await open();
+      await sees(debts(), 'Pay $1.00 now');
+      await checkPage(tab.page, 'held');
+
+      await tab.button('Lift the hold and retry').click();
+      await sees(dialog().locator('p:not(:empty)').first(), '$19.00 in all', 'whole $10.00');
+      await checkPage(tab.page, 'lift');
+      await tab.page.getByLabel(IN_ADDITION).check();
+      await confirm('Retry');
+
+      await sees(tab.page.locator('.money'), 'refunded $19.00');
+    });
+
+    it('stays while its refund is pending, and asks for nothing if that fails during a dispute', async () => {
+      await place();
+      await heldRefund(1000);
+      await atProvider('refunds', { amount: 1000, pendingReason: 'processing' });
+      await open();
+      await sees(debts(), 'is held', "Pay nothing: the provider's refund is pending");
+      assert.equal((await refunds())[0]?.status, 'pending');
+
+      await atProvider('dispute', { amount: 4500 });
+      await atProvider('refund-result', { status: 'failed' });
+
+      await sees(debts(), 'Refund of $10.00', "Pay nothing: the customer's bank");
+      assert.deepEqual(await buttons(), []);
+      assert.doesNotMatch(await tab.main().innerText(), /new refund/);
+    });
+
+    it('has its operator in the list of cases', async () => {
+      await place();
+      await heldRefund(1000, 'Ben');
+      const ofRefund = orderId;
+      await placeStuck();
+      await operate('undo/resolve', { step: 'payment', who: 'Cy' });
+
+      await open('attention');
+
+      await sees(rows(), ofRefund.slice(-8), 'Refund of $10.00, held by Ben (token ops)');
+      await sees(rows(), orderId.slice(-8), 'Refund of $45.00, held by Cy (token ops)');
+      await checkPage(tab.page, 'cases');
+    });
+
+    for (const call of ['refund', 'compensation']) {
+      it(`of a ${call} tells Ada on her page and in her dialog that Ben has lifted it`, async () => {
+        const path = await stuckCall(call);
+        await open();
+        await tab.button('Resolve').click();
+        await confirm('Resolve', 'in the dashboard');
+        await sees(result(), 'Pay $45.00 now');
+        await tab.button('Pay outside').click();
+
+        await heal(tab.stack);
+        await operate(`${path}/retry`, {
+          ...stepOf(call),
+          who: 'Ben',
+          why: 'fixed',
+          liftHold: true,
+        });
+
+        const lifted = 'Ben (token ops) has lifted the hold of Ada (token ops): “fixed”';
+        await sees(dialog(), lifted);
+        assert.deepEqual(await dialog().getByRole('button').allInnerTexts(), ['Close']);
+        await tab.button('Close').click();
+        await sees(tab.page.locator('.money'), 'Refunded $45.00');
+        await sees(lifts(), lifted, 'Ada must not pay');
+        assert.doesNotMatch(await tab.main().innerText(), /Pay \$45.00 now/);
+        await sees(entries().filter({ has: time() }), 'placed a hold', 'Ada', 'in the dashboard');
+        await sees(entries().filter({ has: time() }), 'lifted the hold', 'Ben', 'fixed');
+        await checkPage(tab.page, `lifted-${call}`);
+      });
+
+      it(`of a ${call} stops telling Ada to pay once Ben pays outside`, async () => {
+        const path = await stuckCall(call);
+        await open();
+        await tab.button('Resolve').click();
+        await confirm('Resolve');
+        await sees(result(), 'Pay $45.00 now');
+
+        const outside = { paidOutside: true, amount: 4500, liftHold: true };
+        await operate(`${path}/resolve`, { ...stepOf(call), ...outside, who: 'Ben' });
+
+        await sees(debts(), 'Ben took on $45.00');
+        assert.doesNotMatch(await tab.main().innerText(), /Pay \$45.00 now/);
+      });
+
+      it(`of a ${call} is refused after Bob’s payment outside, with Temporal frozen`, async () => {
+        const path = await stuckCall(call);
+        await open();
+        await tab.button('Resolve').click();
+        let ofAda: Route | undefined;
+        await tab.page.route('**/resolve', (route) => void (ofAda = route));
+        await fillIn('Resolve');
+        await until(() => ofAda !== undefined);
+
+        await tab.stack.whileTemporalIsSuspended(async () => {
+          await operate(`${path}/resolve`, { ...stepOf(call), who: 'Bob', paidOutside: true });
+          const response = tab.page.waitForResponse('**/resolve');
+          await ofAda?.continue();
+          assert.equal((await response).status(), 409);
+        });
+
+        await sees(dialog(), 'Bob (token ops) has already resolved this');
+        assert.doesNotMatch(await tab.main().innerText(), /Pay \$45.00 now/);
+      });
+    }
+
+    const stepOf = (call: string): object => ({ step: call === 'refund' ? call : 'payment' });
+    const time = (): Locator => tab.page.locator('time');
+
+    /** @returns the call's path below its order. */
+    async function stuckCall(call: string): Promise<string> {
+      if (call !== 'refund') return placeStuck().then(() => 'undo');
+      await place();
+      return `refunds/${(await stuckRefunds([4500])).join()}`;
+    }
+  });
+
+  describe('a failed refund', () => {
+    let failedId: string;
+
+    beforeEach(async () => {
+      await place();
+      failedId = await refund({ amount: 1000 });
+      await atProvider('refund-result', { status: 'failed' });
+      await until(async () => (await read()).failedRefunds !== undefined);
+    });
+
+    it('is replaced from its notice, for no more than it owes', async () => {
+      await open();
+      await sees(debts(), 'Refund of $10.00 did not reach the customer');
+      assert.deepEqual(await buttons(), ['Pay outside', 'Replace', 'Withdraw']);
+
+      await tab.button('Replace').click();
+      assert.equal(await tab.page.getByLabel('Amount').inputValue(), '10.00');
+      await tab.page.getByLabel('Amount').fill('10.01');
+      await tab.button('Refund $10.01').click();
+      await sees(dialog(), 'at most $10.00');
+      await tab.page.getByLabel('Amount').fill('6');
+      await tab.button('Refund $6.00').click();
+
+      await sees(debts(), 'Replace it with a new refund of $4.00');
+      await sees(entries(), 'Refund of $6.00 requested', `Replaces${failedId}`);
+      await tab.button('Pay outside').click();
+      await confirm('Take on $4.00');
+      await sees(debts(), 'Ada took on $4.00');
+    });
+
+    it('makes the Refund dialog ask, and keeps the answer with a request that got no response', async () => {
+      await open();
+      await tab.button('Refund').click();
+      await tab.button('Refund $45.00').click();
+      await missingAnswer().waitFor();
+      await checkPage(tab.page, 'refund-beside-failed');
+      await tab.page.getByLabel('It replaces the failed refund of $10.00').check();
+      await tab.page.route('**/refunds', (route) =>
+        route.request().method() === 'POST' ? route.fulfill({ status: 504 }) : route.continue(),
+      );
+      await Promise.all([
+        tab.page.waitForResponse((response) => response.status() === 504),
+        tab.button('Refund $10.00').click(),
+      ]);
+      await tab.page.unrouteAll({ behavior: 'wait' });
+
+      await tab.page.reload();
+      await tab.button('Refund').click();
+      await tab.button('Send again').click();
+
+      await sees(debts(), "Pay nothing: the order's other refunds cover it");
+      assert.equal((await refunds())[1]?.replaces, failedId);
+    });
+
+    it('is not replaced twice', async () => {
+      await open();
+      await tab.button('Replace').click();
+      await tab.page.route('**/refunds', async (route) => {
+        if (route.request().method() === 'POST') await refund({ replaces: failedId });
+        await route.continue();
+      });
+
+      await tab.button('Refund $10.00').click();
+
+      await sees(dialog(), 'The failed refund is no longer owed');
+      assert.equal((await refunds()).length, 2);
+    });
+
+    it('stays owed after other money, until an operator decides about each later refund', async () => {
+      await open();
+      await tab.button('Refund').click();
+      await tab.page.getByLabel('Amount').fill('15');
+      await tab.page.getByLabel('No, it is other money').check();
+      await tab.button('Refund $15.00').click();
+      await sees(result(), 'The refund of $15.00 succeeded');
+      const returnId = (await refunds())[1]!.refundId;
+      const id = await atProvider('refunds', { amount: 400 });
+      await sees(debts(), `Decide whether ${returnId}, ${id} paid the $10.00`);
+      assert.deepEqual(await buttons(), ['Replace', 'Decide', 'Withdraw']);
+      await checkPage(tab.page, 'to-decide');
+
+      await tab.button('Decide').click();
+      assert.equal(await dialog().getByRole('radio', { checked: true }).count(), 0);
+      await question(`$15.00 (${returnId})`).getByLabel('It is other money').check();
+      await fillIn('Decide');
+      await missingAnswer().waitFor();
+      await question(`$4.00 (${id})`).getByLabel('It paid the failed refund').check();
+      await checkPage(tab.page, 'decide');
+      await confirm('Decide', 'asked the customer');
+
+      await sees(debts(), 'Replace it with a new refund of $6.00');
+      await sees(entries(), 'Operator decided', 'asked the customer', `$4.00 of ${id}`, returnId);
+    });
+
+    it('stops being owed once it is withdrawn', async () => {
+      await open();
+      await tab.button('Withdraw').click();
+      await confirm('Withdraw $10.00');
+
+      await sees(debts(), 'an operator has withdrawn it');
+      await sees(tab.page.locator('h1 .badge'), 'Paid');
+    });
+
+    const question = (name: string): Locator => dialog().getByRole('group', { name });
+  });
+
+  it('replaces a full refund whose call got 503, and whose dashboard refund has failed', async () => {
+    await place();
+    const [refundId] = await stuckRefunds([4500], OUTAGE);
+    await operate(`refunds/${refundId}/resolve`);
+    await atProvider('refunds', { amount: 4500 });
+    await until(async () => (await refunds())[0]?.status === 'succeeded');
+    await atProvider('refund-result', { status: 'failed' });
+    await heal(tab.stack);
+    await open();
+
+    await tab.button('Replace').click();
+    await tab.button('Refund $45.00').click();
+
+    await sees(result(), 'The refund of $45.00 succeeded');
+  });
+
+  it('tells only the operator of a bank transfer to pay, and everyone else who took it on', async () => {
+    await placeStuck();
+    await open();
+    await tab.button('Pay outside').click();
+    await confirm('Take on $45.00');
+    await sees(result(), 'Pay $45.00 now, outside the provider');
+    await takeScreenshot(tab.page, 'taken-on');
+
+    await tab.page.reload();
+
+    await sees(debts().filter({ hasText: /Ada took on \$45.00 on \d+ \w+ \d{4}/ }), 'Nobody else');
+    assert.doesNotMatch(await tab.main().innerText(), /Pay \$45.00 now/);
+  });
+
+  describe('an overpayment', () => {
+    it('tells nobody to pay, is listed, and is cleared by an acknowledgement', async () => {
+      await place({ amount: 3000 });
+      const refundId = await heldRefund(3000);
+      await atProvider('refunds', { amount: 1500 });
+      await operate(`refunds/${refundId}/resolve`, { paidOutside: true, amount: 1500 });
+      await atProvider('refunds', { amount: 1500 });
+      await open('attention');
+      await sees(tab.main(), 'may have paid a customer twice');
+      await sees(rows(), orderId.slice(-8), 'May be paid twice');
+      await open();
+
+      await sees(tab.page.locator('.stuck'), 'may be paid twice', 'may have $15.00 too much');
+      assert.doesNotMatch(await tab.main().innerText(), /Pay \$/);
+      await takeScreenshot(tab.page, 'overpaid');
+      await tab.button('Acknowledge').click();
+      await sees(dialog(), '$15.00 too much', 'changes no amount');
+      await checkPage(tab.page, 'acknowledge');
+      await confirm('Acknowledge', 'the transfer was stopped');
+
+      await sees(entries(), 'Operator acknowledged', 'Ada', 'the transfer was stopped', '$15.00');
+      assert.equal(await tab.button('Acknowledge').count(), 0);
+    });
+
+    it('shows if someone refunds in the dashboard while a call is in flight', async () => {
+      await place();
+      await stuckRefunds([1000], { fault: 'hold' });
+      const id = await atProvider('refunds', { amount: 1000 });
+
+      await heal(tab.stack);
+      await until(async () => (await paid()).length === 2);
+      await open();
+
+      await sees(tab.page.locator('.stuck'), '$10.00 too much', `Someone refunded ${id}`);
+    });
+
+    it('shows if a timed-out call takes effect after a payment outside', async () => {
+      await place();
+      const [refundId] = await stuckRefunds([1000], { fault: 'hold' });
+      await operate(`refunds/${refundId}/resolve`, { paidOutside: true });
+      await until(async () => (await refunds())[0]?.status === 'succeeded');
+
+      await heal(tab.stack);
+      await until(async () => (await paid()).length > 0);
+      await open();
+
+      await sees(tab.page.locator('.stuck'), '$10.00 too much', `The call of ${refundId}`);
+    });
+  });
+
+  async function place(fields: object = {}, status = 'confirmed'): Promise<void> {
+    const order = { userId: randomUUID(), amount: 4500, currency: 'USD', ...fields };
+    const { json } = await tab.stack.post(order, { headers: { prefer: 'respond-async' } });
+    orderId = String(json['orderId']);
+    await until(async () => (await read()).status === status);
+  }
+
+  async function placeStuck(): Promise<void> {
+    await tab.stack.payment.faults([{ operation: 'refund', ...REJECTED }]);
+    await place(SOLD_OUT, 'needs_attention');
+  }
+
+  const failCalls = (fault: object) =>
+    tab.stack.payment.faults([{ operation: 'refund', orderId, ...fault }]);
+
+  /** @returns the refund's ID, here and below. */
+  async function refund(body: object, prefer = 'wait=30'): Promise<string> {
+    const headers = { 'idempotency-key': randomUUID(), prefer };
+    const { json, status, text } = await tab.stack.send(`/orders/${orderId}/refunds`, {
+      body,
+      headers,
+    });
+    assert.ok(status < 300, text);
+    return String(json['refundId']);
+  }
+
+  async function stuckRefunds(
+    amounts: readonly number[],
+    fault: object = REJECTED,
+  ): Promise<string[]> {
+    await failCalls(fault);
+    const ids: string[] = [];
+    for (const amount of amounts) ids.push(await refund({ amount }, 'respond-async'));
+    await until(async () => (await refunds()).every(({ needsAttention }) => needsAttention));
+    return ids;
+  }
+
+  async function heldRefund(amount: number, who = 'Ada'): Promise<string> {
+    const refundId = (await stuckRefunds([amount])).join();
+    await operate(`refunds/${refundId}/resolve`, { who });
+    return refundId;
+  }
+
+  const asOperator = (fields: object = {}) => ({
+    token: 'ops-token',
+    body: { who: 'Ada', why: 'agreed with the customer', ...fields },
+  });
+
+  async function operate(path: string, fields: object = {}): Promise<void> {
+    const { status, text } = await tab.stack.send(`/orders/${orderId}/${path}`, asOperator(fields));
+    assert.equal(status, 202, text);
+  }
+
+  /** @returns the ID of the provider's newest refund. */
+  async function atProvider(what: string, body: object): Promise<string> {
+    const { providerRefunds } = (await tab.stack.payment.json(`/demo/orders/${orderId}/${what}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    })) as { providerRefunds: { id: string }[] };
+    return providerRefunds.at(-1)!.id;
+  }
+
+  /** Sends the open dialog as Ada. */
+  async function fillIn(button: string, why = 'agreed by phone'): Promise<void> {
+    await dialog().getByLabel('Reason').fill(why);
+    await dialog().getByLabel('Your name').fill('Ada');
+    await dialog().getByRole('button', { name: button, exact: true }).click();
+  }
+
+  async function confirm(button: string, why?: string): Promise<void> {
+    await fillIn(button, why);
+    await dialog().waitFor({ state: 'detached' });
+  }
+
+  const read = async () => (await tab.stack.get(`/orders/${orderId}`)).json as OrderDocument;
+  const refunds = async () =>
+    (await tab.stack.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
+  const paid = async () =>
+    (await tab.stack.payment.ledger(orderId))
+      .filter(({ kind }) => kind === 'refund')
+      .map(({ amount }) => amount);
+
+  const open = (fragment = orderId) => tab.page.goto(`${tab.url}/#${fragment}`);
+  const dialog = (): Locator => tab.page.getByRole('dialog');
+  const result = (): Locator => tab.page.locator('article > .notice');
+  const debts = (): Locator => tab.page.locator('.debt');
+  const lifts = (): Locator => tab.page.locator('.lift');
+  const entries = (): Locator => tab.page.locator('.timeline li');
+  const rows = (): Locator => tab.page.locator('.list tbody tr');
+  const buttons = (): Promise<string[]> => debts().getByRole('button').allInnerTexts();
+  /** The browser stops a form, and moves to the first field that lacks a value. */
+  const missingAnswer = (): Locator => dialog().locator('input:focus:invalid');
+});
