@@ -4,7 +4,8 @@ import { withView } from '../../src/domain/account/money-facts.ts';
 import { Story } from './money-story.ts';
 
 /** What each failed refund still owes, by its ID. The charge is 3,000. */
-function owedIn({ order, own, record, money }: Story): Record<string, number> {
+function owedIn(story: Story): Record<string, number> {
+  const { order, own, record, money } = story.migrate();
   const failed = failedRefundsOf(order, own, record, money, ({ id }) => id);
   return Object.fromEntries(failed.map(({ refund, amountOwed }) => [refund.id, amountOwed]));
 }
@@ -97,7 +98,7 @@ const CASES: readonly (readonly [string, (story: Story) => Story, Record<string,
   ],
 ];
 
-describe('what failed refunds still owe', () => {
+describe('what failed refunds still owe, if all was stored before `accountSince`,', () => {
   for (const [title, happen, owed] of CASES)
     it(`is ${title}`, () => assert.deepEqual(owedIn(happen(new Story('confirmed'))), owed));
 
@@ -118,7 +119,10 @@ describe('what failed refunds still owe', () => {
 
   it('names its replacement in a cancelled order too', () => {
     const story = new Story('needs_attention').compensationSucceeds().refundEnds('failed');
-    const { order, own, record, money } = failed(story.ownRefund(3_000).refundEnds('failed'), 500);
+    const { order, own, record, money } = failed(
+      story.ownRefund(3_000).refundEnds('failed'),
+      500,
+    ).migrate();
 
     const replaced = failedRefundsOf(order, own, record, money, ({ id }) => id);
 

@@ -110,9 +110,14 @@ describe('a held resolve of a refund of an order of 3000', () => {
       'succeeded, 1000',
     ],
     [
-      'counts a pending refund as pending',
+      'stays while its refund is pending',
       () => held(1_000).dashboardRefund(1_000, 'pending'),
-      'succeeded, 0',
+      'due 0, re_1 1000 pending, 0',
+    ],
+    [
+      'ends once that refund succeeds',
+      () => held(1_000).dashboardRefund(1_000, 'pending').refundEnds('succeeded'),
+      'succeeded, 1000',
     ],
     [
       'is owed again, as is the other, if their refund fails',

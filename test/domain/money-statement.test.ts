@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { moneyStatement, sagaMoneyStatement } from '../../src/domain/account/money-statement.ts';
 import type { OrderMoney } from '../../src/domain/account/money-statement.ts';
 import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.ts';
+import { CHARGE, Story } from './money-story.ts';
 
 interface More {
   readonly compensationOutcome?: string;
@@ -109,77 +110,32 @@ describe('the money statement', () => {
     });
   }
 
-  for (const [state, statement] of [
-    ['done', 'Refunded $45.00'],
-    ['resolved', 'Charged $45.00, refund of $45.00 left to an operator'],
-  ] as const) {
-    it(`counts a refund once if it is ${state} and its restock is open`, () => {
-      const refunds = [
-        { status: 'pending', amount: 4500, steps: [{ name: 'refund', state }] },
-      ] as const;
-
-      assert.equal(
-        moneyStatement(CONFIRMED, [{ ...refunds[0], status: 'failed' }]),
-        'Charged $45.00',
-      );
-      assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded: 4500 }, refunds), statement);
-    });
-  }
-
-  it('does not call a refund with an unknown outcome refunded', () => {
-    for (const call of [
-      { state: 'unknown' },
-      { state: 'resolved', outcomeUnknown: true },
-    ] as const) {
-      const steps = [{ name: 'refund', ...call }];
-
-      assert.equal(
-        moneyStatement({ ...CONFIRMED, amountRefunded: 4500 }, [
-          { status: 'succeeded', amount: 4500, steps },
-        ]),
-        'Charged $45.00, refund of $45.00 with outcome unknown: check the provider',
-      );
-    }
-  });
-
-  for (const [amount, statement] of [
+  const lost = (story: Story): Story => story.stuckRefund(1_500).loseResult();
+  const STORIES: readonly (readonly [(story: Story) => Story, string])[] = [
+    [(s) => s.ownRefund(3_000), 'Refunded $30.00'],
+    [(s) => s.ownRefund(3_000).refundEnds('failed'), 'Charged $30.00'],
+    [(s) => s.stuckRefund(3_000).payRest(), 'Charged $30.00, refund of $30.00 left to an operator'],
+    [lost, 'Charged $30.00, refund of $15.00 with outcome unknown: check the provider'],
     [
-      1000,
-      'Charged $45.00, refunded $10.00, refund of $15.00 with outcome unknown: check the provider',
+      (s) => lost(s.dashboardRefund(1_000)),
+      'Charged $30.00, refunded $10.00, refund of $15.00 with outcome unknown: check the provider',
     ],
     [
-      4000,
-      'Charged $45.00, refunded $40.00, refund of $15.00 with outcome unknown: check the provider',
+      (s) => lost(s).dashboardRefund(2_500),
+      'Charged $30.00, refunded $25.00, refund of $5.00 with outcome unknown: check the provider',
     ],
-    [4500, 'Refunded $45.00'],
-  ] as const) {
-    it(`counts all of an outside refund of ${amount} beside one with an unknown outcome`, () => {
-      const steps = [{ name: 'refund', state: 'resolved', outcomeUnknown: true }] as const;
-      const refunds = [
-        { status: 'succeeded', amount: 1500, steps },
-        { status: 'succeeded', amount },
-      ] as const;
-      const amountRefunded = Math.min(4500, 1500 + amount);
+    [(s) => s.stuckRefund(1_000), 'Charged $30.00, refund of $10.00 stuck'],
+    [(s) => s.stuckRefund(1_000).callLands('pending'), 'Charged $30.00, refund of $10.00 pending'],
+    [
+      (s) => s.stuckRefund(1_000).holdRefund().dashboardRefund(400, 'pending'),
+      'Charged $30.00, refund of $4.00 pending, refund of $6.00 stuck',
+    ],
+  ];
+  for (const [happen, statement] of STORIES) {
+    it(`follows the account with "${statement}"`, () => {
+      const { money, debts } = happen(new Story('confirmed')).account;
 
-      assert.equal(moneyStatement({ ...CONFIRMED, amountRefunded }, refunds), statement);
-    });
-  }
-
-  for (const [waitingSince, word] of [
-    [undefined, 'stuck'],
-    ['2026-01-01T00:00:00Z', 'pending'],
-  ] as const) {
-    it(`calls a refund that needs attention ${word} if the provider has ${waitingSince ? 'accepted' : 'not accepted'} it`, () => {
-      const steps = [
-        { name: 'refund', state: 'stuck', ...(waitingSince && { waitingSince }) },
-      ] as const;
-
-      assert.equal(
-        moneyStatement({ ...CONFIRMED, amountPending: 1000 }, [
-          { status: 'pending', amount: 1000, steps },
-        ]),
-        `Charged $45.00, refund of $10.00 ${word}`,
-      );
+      assert.equal(moneyStatement({ ...CONFIRMED, amount: CHARGE, ...money, debts }), statement);
     });
   }
 

@@ -1,12 +1,22 @@
 /** One order's money without a database. Each event changes the stored facts as the product's own writes would. */
-import { duesOfRefunds } from '../../src/domain/account/held-resolves.ts';
+import { accountOf } from '../../src/domain/account/account.ts';
+import type { Account } from '../../src/domain/account/account.ts';
+import type { Debt } from '../../src/domain/account/debt.ts';
+import { dueOfResolve, duesOfRefunds, termsWith } from '../../src/domain/account/held-resolves.ts';
 import type { Due } from '../../src/domain/account/held-resolves.ts';
+import type { MoneyAction } from '../../src/domain/account/money-actions.ts';
 import { hasCompensationEnded, withView } from '../../src/domain/account/money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../../src/domain/account/money-facts.ts';
+import type {
+  Hold,
+  OrderFacts,
+  OwnRefund,
+  PaymentRecord,
+} from '../../src/domain/account/money-facts.ts';
 import { moneyOf } from '../../src/domain/account/order-money.ts';
 import type { Money } from '../../src/domain/account/order-money.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
 import { whyOwedAgain } from '../../src/domain/account/resolve-covers.ts';
+import type { ResolveTerms } from '../../src/domain/account/resolve-terms.ts';
 import type { Intervention, StepRecord } from '../../src/saga/model/index.ts';
 
 export const CHARGE = 3_000;
@@ -32,6 +42,8 @@ export class Story {
   record: PaymentRecord | null = null;
   /** Every state of the payment so far, oldest first. Its refunds are `re_1`, `re_2` and so on. */
   readonly views: PaymentView[] = [];
+  /** While set, the payment changes at the provider, and the order does not see it. */
+  isUnread = false;
   #nowMs = Date.UTC(2026, 0, 1);
 
   constructor(status: 'confirmed' | 'needs_attention') {
@@ -52,6 +64,26 @@ export class Story {
     return moneyOf(this.order, this.own, this.record);
   }
 
+  get account(): Account {
+    return accountOf(this.order, this.own, this.record, ({ id }) => id);
+  }
+
+  /** The debt of a refund, or without an ID that of the payment. */
+  debt(refundId?: string): Debt {
+    return this.account.debts.find((one) => one.refundId === refundId)!;
+  }
+
+  /** Everything so far was stored before the database had `account_since`. */
+  migrate(): this {
+    this.order = { ...this.order, accountSince: this.tick() };
+    return this;
+  }
+
+  read(): this {
+    this.isUnread = false;
+    return this.#read();
+  }
+
   /** What the provider has not refunded, and is not refunding. */
   get unrefunded(): number {
     const live = this.view.providerRefunds.filter(({ status }) => status !== 'failed');
@@ -64,30 +96,60 @@ export class Story {
   }
 
   /** A refund through the API whose call is stuck. */
-  stuckRefund(amount: number): this {
+  stuckRefund(amount: number, replaces?: string): this {
     const id = `own-${this.own.length + 1}`;
     const createdAt = this.tick();
-    this.own = [...this.own, { id, key: id, amount, status: 'pending', state: 'stuck', createdAt }];
+    this.own = [
+      ...this.own,
+      { id, key: id, amount, status: 'pending', state: 'stuck', createdAt, replaces },
+    ];
     return this;
   }
 
   /** A refund through the API that the provider pays. */
-  ownRefund(amount: number): this {
-    this.stuckRefund(amount).#change(this.own.length, { status: 'succeeded', state: 'done' });
-    return this.callLands('succeeded');
+  ownRefund(amount: number, replaces?: string): this {
+    return this.stuckRefund(amount, replaces).callSucceeds();
+  }
+
+  /** A refund through the API whose call is on its way. */
+  refundInFlight(amount: number, replaces?: string): this {
+    this.stuckRefund(amount, replaces).#change(this.own.length, { state: 'running' });
+    return this;
+  }
+
+  callGetsStuck(nth: number): this {
+    this.#change(nth, { state: 'stuck' });
+    return this;
+  }
+
+  callSucceeds(nth = this.own.length): this {
+    this.#change(nth, { status: 'succeeded', state: 'done', hold: undefined });
+    const isSent = this.view.providerRefunds.some(({ refundKey }) => refundKey === `own-${nth}`);
+    return isSent ? this.#read() : this.callLands('succeeded', nth);
+  }
+
+  withdrawCall(nth = this.own.length): this {
+    this.#change(nth, { isWithdrawn: true, hold: undefined });
+    return this.refundIsRejected(nth).act({ action: 'withdraw', refundId: `own-${nth}` });
+  }
+
+  act(action: Omit<MoneyAction, 'who' | 'why' | 'at'>): this {
+    const added = { who: 'ada', why: 'seen', at: this.tick().toISOString(), ...action };
+    this.order = { ...this.order, moneyActions: [...(this.order.moneyActions ?? []), added] };
+    return this.#read();
   }
 
   /** The newest own refund's call, or else the compensation's, has reached the provider. */
-  callLands(status: Status): this {
-    const last = this.own.at(-1);
+  callLands(status: Status, nth = this.own.length): this {
+    const last = this.own[nth - 1];
     return last === undefined
       ? this.#add(this.unrefunded, status, { isCompensation: true })
       : this.#add(last.amount, status, { refundKey: last.key });
   }
 
   /** The provider rejects the newest own refund's call. */
-  refundIsRejected(): this {
-    this.#change(this.own.length, { status: 'failed', state: 'refused', failedAt: this.tick() });
+  refundIsRejected(nth = this.own.length): this {
+    this.#change(nth, { status: 'failed', state: 'refused', failedAt: this.tick() });
     return this;
   }
 
@@ -114,17 +176,31 @@ export class Story {
 
   /** A resolve without `paidOutside` of a payment that can be read. It takes effect once the provider shows its money. */
   holdRefund(nth = this.own.length): this {
-    this.#change(nth, { hold: { who: 'ada', why: 'stuck', at: this.tick().toISOString() } });
+    this.#change(nth, { hold: this.#hold() });
     return this.#read();
+  }
+
+  holdCompensation(): this {
+    this.order = { ...this.order, hold: this.#hold() };
+    return this.#read();
+  }
+
+  /** Its review has found no call in flight. */
+  #hold(): Hold {
+    return { who: 'ada', why: 'stuck', at: this.tick().toISOString(), amountDue: 0 };
   }
 
   get dues(): ReadonlyMap<string, Due> {
     return duesOfRefunds(this.order, this.own, this.record);
   }
 
-  /** Pays outside the provider what is due of a held refund. */
+  /** Pays outside the provider what is due of a stuck or held refund. */
   payRest(nth = this.own.length): this {
-    this.#takeEffect(nth, 'paid outside', this.dues.get(`own-${nth}`)!);
+    this.#takeEffect(
+      nth,
+      'paid outside',
+      dueOfResolve(this.order, this.own, this.record, `own-${nth}`)!,
+    );
     return this.#read();
   }
 
@@ -134,9 +210,9 @@ export class Story {
     return this;
   }
 
-  #takeEffect(nth: number, way: Way, { amount, paidBy }: Due): void {
+  #takeEffect(nth: number, way: Way, due: Due): void {
     const resolve = this.#resolve(way);
-    const terms = { ...resolve.terms, ...(paidBy && { paidBy: { ...paidBy, outside: amount } }) };
+    const terms = termsWith(resolve.terms as ResolveTerms, due, undefined);
     const resolved = { status: 'succeeded', state: 'resolved', hold: undefined } as const;
     this.#change(nth, { ...resolved, resolve: { ...resolve, terms } });
   }
@@ -163,9 +239,8 @@ export class Story {
     return this;
   }
 
-  /** Pays the newest own refund, which has failed, outside the provider. */
-  settleRefund(): this {
-    const { id: refundId, amount } = this.own.at(-1)!;
+  /** Pays a failed refund outside the provider, by default the newest own one. */
+  settleRefund(refundId = this.own.at(-1)!.id, amount = this.own.at(-1)!.amount): this {
     const settled = { ...this.#resolve('paid outside'), refundId, amount };
     this.order = { ...this.order, settledRefunds: [...(this.order.settledRefunds ?? []), settled] };
     return this;
@@ -173,7 +248,8 @@ export class Story {
 
   #resolve(way: Way): Intervention {
     const terms = {
-      view: this.view,
+      view: this.record!.view,
+      ...(this.isUnread && { isStale: true }),
       ...(way.startsWith('paid outside') && { paidOutside: true }),
       ...(way === 'paid outside' && { followsCall: true }),
     };
@@ -192,7 +268,12 @@ export class Story {
   }
 
   #cancel(fields: Pick<StepRecord, 'compensationState'> & Partial<StepRecord>): this {
-    this.order = { ...this.order, status: 'cancelled', steps: [{ ...CHARGED, ...fields }] };
+    this.order = {
+      ...this.order,
+      status: 'cancelled',
+      hold: undefined,
+      steps: [{ ...CHARGED, ...fields }],
+    };
     return this.#read();
   }
 
@@ -215,17 +296,20 @@ export class Story {
   /** Changes the payment at the provider, and reads it as the payment mirror does. */
   #read(fields: Partial<PaymentView> = {}): this {
     this.views.push({ ...PAID, ...this.views.at(-1), ...fields, version: this.views.length + 1 });
+    if (this.isUnread) return this;
     const read = { view: this.view, followsCompensation: hasCompensationEnded(this.order) };
     this.record = withView(this.record, read, this.tick());
     for (const [id, due] of this.dues)
       if (due.isPaid) this.#takeEffect(Number(id.replace('own-', '')), 'plain', due);
+    if (this.order.hold && this.debt().left === 0) return this.resolveCompensation();
     const { matched, covers } = this.money;
-    for (const [index, { id, state }] of this.own.entries()) {
+    for (const [index, { id, state, status }] of this.own.entries()) {
       const cover = covers.refunds.get(id);
       const hasFailed = cover
         ? whyOwedAgain(cover)
         : state === 'done' && matched.get(id)?.status === 'failed';
-      if (hasFailed) this.#change(index + 1, { status: 'failed' });
+      if (hasFailed && status !== 'failed')
+        this.#change(index + 1, { status: 'failed', failedAt: this.tick() });
     }
     return this;
   }

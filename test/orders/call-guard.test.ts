@@ -219,7 +219,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
         beforeEach(async () => void ([call, hasChanges] = [await aCall(), changes]));
 
         it('stops it while a resolve holds it, whatever a retry says', async () => {
-          await createHeldCallStore(database.pool, changes).hold(call, BY);
+          await createHeldCallStore(database.pool, changes).hold(database.pool, call, BY);
           const reads = await query('select from payment_reads where order_id = $1', call.orderId);
           assert.equal(reads.length, changes ? 1 : 0);
           await retriedAgo(call, '0');
@@ -332,7 +332,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     const calls = [await aRefund(), await aCompensation()];
     for (const call of calls) await updatedAgo(call, '3 hours');
     await query('alter table persistent_calls drop column last_attempt_at');
-    await query('drop table held_resolves');
+    await query('drop table held_resolves cascade');
 
     const migration = new URL('../../migrations/orders/0031.do.held-calls.sql', import.meta.url);
     await database.pool.query(await readFile(migration, 'utf8'));

@@ -7,6 +7,8 @@ import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contr
 import { documentOfRow } from '../../src/orders/documents.ts';
 import { readChangesOnce } from '../../src/orders/mirror/change-feed.ts';
 import type { ChangeFeed } from '../../src/orders/mirror/change-feed.ts';
+import { createMoneyDecisions } from '../../src/orders/mirror/money-decisions.ts';
+import type { MoneyDecisions } from '../../src/orders/mirror/money-decisions.ts';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.ts';
@@ -60,6 +62,7 @@ const dispute = (status: string) => ({ id: 'du_1', status, amount: 1_000, reason
 describe('the payment mirror of an order of ¥1,000', () => {
   let database: TestDatabase;
   let mirror: PaymentMirror;
+  let decisions: MoneyDecisions;
   let version = 0;
 
   const order = (columns?: object) => insertOrder(database.pool, 'demo', columns);
@@ -106,6 +109,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
   before(async () => {
     database = await createDatabase('orders');
     mirror = createPaymentMirror(database.pool, LIMITS, UI, LOGGER);
+    decisions = createMoneyDecisions(mirror, createRefundStore(database.pool), UI, LOGGER);
     await createEndpoints(database.pool).create('demo', 'https://shop.example/hook', EVENT_TYPES);
   });
   beforeEach(() =>
@@ -398,7 +402,10 @@ describe('the payment mirror of an order of ¥1,000', () => {
       await reject();
       const row = await show(id, [{ ...paid, ...FAILED }]);
       const [, second] = (await read(id)).refunds;
-      await mirror.settleRefund(row, second!, BY, () => undefined);
+      await decisions.settleRefund(row, BY, false, () => ({
+        refundId: second!.refundId,
+        amount: 300,
+      }));
 
       await show(id, [{ ...paid, ...FAILED }]);
 
@@ -520,9 +527,9 @@ describe('the payment mirror of an order of ¥1,000', () => {
     });
 
     const row = await show(id, [reported(300, { refundKey: `${refundId}:refund`, ...FAILED })]);
-    const { refunds, remainder } = await read(id);
+    const { remainder } = await read(id);
     assert.equal(remainder, 1_000);
-    await mirror.settleRefund(row, refunds[0]!, BY, () => undefined);
+    await decisions.settleRefund(row, BY, false, () => ({ refundId, amount: 300 }));
 
     const sent = await events('refund.succeeded', 'refund.failed');
     assert.deepEqual(
@@ -679,7 +686,18 @@ describe('the payment mirror of an order of ¥1,000', () => {
       const id = await order(cancelled(REFUNDED));
       const row = await show(id, [failedCompensation()]);
 
-      const accepted = await Promise.all([mirror.settle(row, BY), mirror.settle(row, BY)]);
+      const settle = () =>
+        decisions
+          .settleKept(row, BY, { isStale: false, paidOutside: true }, ({ money }) => {
+            assert.ok(money.amountKept > 0);
+            return money.amountKept;
+          })
+          .then(
+            () => true,
+            () => false,
+          );
+
+      const accepted = await Promise.all([settle(), settle()]);
 
       const { attention, remainder, amountRefunded, statement, steps } = await read(id);
       assert.deepEqual(

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { warningField } from '../../src/api/orders/resolve-warnings.ts';
 import { documentOfRow } from '../../src/orders/documents.ts';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
@@ -101,10 +100,10 @@ describe('the reads of the payment of an order of ¥1,000', () => {
       assert.deepEqual([money.amountRefunded, money.remainder], [200, 500]);
     });
 
-    it('warn the operator of a resolve', async () => {
+    it('count as stale for a resolve', async () => {
       const read = await updatesOf().tryRead(await rowOf(id));
 
-      assert.match(warningField(read, undefined).warning ?? '', /^The payment could not be read/);
+      assert.equal(read.isStale, true);
     });
 
     it('fail for the guard, which must not take that for no refunds', async () => {

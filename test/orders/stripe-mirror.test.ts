@@ -350,7 +350,7 @@ describe('an order whose money changes at Stripe', () => {
       const id = await stuckOrder();
 
       const { json } = await resolve(`${id}/undo`, 'payment');
-      assert.match(String(json['warning']), /refund of \$45\.00 is pending/);
+      assert.match(String(json['warning']), /Pay nothing: the provider's refund is pending/);
 
       await untilOrder(id, ({ status }) => status === 'cancelled');
       stripe.account.settleRefund(lastRefundOf(id), 'succeeded');
@@ -377,6 +377,33 @@ describe('an order whose money changes at Stripe', () => {
     assert.equal((await refundsOf(id)).length, 2);
     await assertExplained(id);
   });
+
+  for (const [what, [pay, takeBack]] of Object.entries({
+    'its Dashboard refund has failed': [
+      (id: string) => inDashboard(id, 4_500),
+      (id: string) => stripe.account.settleRefund(lastRefundOf(id), 'failed'),
+    ],
+    'the shop has won its dispute': [
+      (id: string) => stripe.account.dispute(intentOf(id)),
+      (id: string) => stripe.account.dispute(intentOf(id), 'won'),
+    ],
+  } as const)) {
+    it(`pays a full refund that got 503 and was resolved, once ${what}`, async () => {
+      const id = await place(IN_STOCK);
+      stripe.fail('refund', 'error-before', 1, intentOf(id));
+      const replaces = String((await refund(id, {}, AT_ONCE)).json['refundId']);
+      await eventOf(id, 'refund.needs_attention');
+      await resolve(`${id}/refunds/${replaces}`, 'refund');
+      pay(id);
+      await eventOf(id, 'refund.succeeded');
+      takeBack(id);
+      await untilOrder(id, ({ failedRefunds }) => failedRefunds !== undefined);
+
+      const { status } = await refund(id, { replaces });
+
+      assert.deepEqual([status, stripe.moneyOf(id).refunded], [201, 4_500]);
+    });
+  }
 
   it('fails the audit if Stripe has the money of a declined order', async () => {
     const id = await place({ ...IN_STOCK, paymentMethod: 'pm_card_visa_chargeDeclined' });

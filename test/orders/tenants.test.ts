@@ -142,6 +142,7 @@ const INTRUSIONS: {
     },
     // For all tenants: an operator's token and the metrics.
     readOfAnyTenant: () => Promise.resolve(),
+    readMany: () => Promise.resolve(),
     countByStatus: () => Promise.resolve(),
     countByAttention: () => Promise.resolve(),
     plannedSteps: () => Promise.resolve(),

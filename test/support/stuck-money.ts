@@ -72,16 +72,29 @@ export async function placeWithFault(
       assert.doesNotMatch(out, new RegExp(orderId));
     },
 
-    async stickRefund(amount = 1_000) {
+    /** Waits for the outcome. */
+    async refund(body: object, status = 201) {
+      const headers = { 'idempotency-key': randomUUID() };
+      const response = await stack.send(`${path}/refunds`, { body, headers });
+      assert.equal(response.status, status, response.text);
+      return response.json;
+    },
+
+    acknowledge: (status = 200) => actOn(path, {})('acknowledge', {}, status),
+
+    async stickRefund(amount = 1_000, fields: object = {}) {
       const headers = { 'idempotency-key': randomUUID(), prefer: 'respond-async' };
       const refundId = String(
-        (await stack.send(`${path}/refunds`, { body: { amount }, headers })).json['refundId'],
+        (await stack.send(`${path}/refunds`, { body: { amount, ...fields }, headers })).json[
+          'refundId'
+        ],
       );
       const base = `${path}/refunds/${refundId}`;
       const readRefund = async () => (await stack.get(base)).json as unknown as RefundDocument;
       await until(async () => (await readRefund()).needsAttention);
       return {
         refundId,
+        key: headers['idempotency-key'],
         read: readRefund,
         act: actOn(base, {}),
         until: (status: string) => until(async () => (await readRefund()).status === status),

@@ -12,14 +12,10 @@ export const NO_MONEY = 'This step returns no money.';
 const CHARGE_UNKNOWN =
   "The payment could not be read, so it is unknown what the provider has charged. Look it up in the provider's dashboard, refund any charge there, and resolve it as returned through the provider.";
 
-export const outsideRefused = (
-  { id: orderId }: OrderRow,
-  reason: string,
-  amountDue?: number,
-): Problem =>
+export const outsideRefused = ({ id: orderId }: OrderRow, reason: string): Problem =>
   new Problem(API_PROBLEMS['paid-outside-refused'], {
     detail: `body/paidOutside is refused, and nothing was stored. ${reason}`,
-    fields: { orderId, amountDue },
+    fields: { orderId },
   });
 
 export interface Outside {
@@ -52,7 +48,6 @@ export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside)
   throw outsideRefused(
     order,
     `${money(amountDue)} of ${money(debt.amount)} is due${counted}. To pay that, confirm the amount ${amountDue}.`,
-    amountDue,
   );
 }
 

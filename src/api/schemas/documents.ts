@@ -54,12 +54,6 @@ export const ProblemResponse = component(
     refundable: Type.Optional(
       Type.Integer({ format: 'int64', description: 'What can still be refunded, in minor units.' }),
     ),
-    amountDue: Type.Optional(
-      Type.Integer({
-        format: 'int64',
-        description: 'What may be paid outside the provider, in minor units.',
-      }),
-    ),
     returnable: Type.Optional(OrderSchema.properties.returnable),
     declineCode: Type.Optional(
       Type.String({ description: 'Why the payment was declined, if the payment service said so.' }),

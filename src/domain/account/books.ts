@@ -36,7 +36,7 @@ export function booksOf(
   money: Money,
 ): Books {
   const final = refunds.map(asIfFinal);
-  const outside = outsidePaymentsOf(order, final, coversOf(order, final, record));
+  const outside = outsidePaymentsOf(order, final, record, coversOf(order, final, record));
   const view = record?.view ?? null;
   // A call can end after the view was read.
   const paidSince = refunds.filter(
@@ -93,7 +93,7 @@ export function takenOn(
     ...doubtField(doubt ?? (termsOf(resolve)?.isStale && 'read')),
   } as const;
   // A restore has lost the call's result, or its resolve.
-  if (resolve === undefined) return { do: 'pay', ...payable, doubt: 'call' };
+  if (resolve === undefined) return { do: 'pay', doubt: 'call', ...payable };
   return { do: 'taken-on', ...payable, who: resolve.who, at: resolve.at };
 }
 

@@ -49,8 +49,7 @@ export const resolverInstructionOf = (debt: Debt, currency: string): string =>
   inWords(
     debt,
     currency,
-    ({ amount, way }, money) =>
-      `Pay ${money(amount)} now, ${WAYS[way]}, unless you already have. Nobody else pays.`,
+    (next, money) => `${payNow(next, money)}, unless you already have. Nobody else pays.`,
   );
 
 /**
@@ -123,7 +122,8 @@ export const laterRefundsWords = (ids: readonly string[]): string =>
     ? `Check first whether the later refund ${ids.join()} is this money.`
     : `Check first whether the later refunds ${ids.join(', ')} are this money.`;
 
-function payWords({ state, paidBy }: Debt, { amount, way }: NextTo<'pay'>, money: Format): string {
+function payWords({ state, paidBy }: Debt, next: NextTo<'pay'>, money: Format): string {
+  const { amount, way } = next;
   const sum = money(amount);
   if (way === 'outside' && state !== 'closed') {
     const disputed = paidBy.find(({ kind }) => kind === 'dispute');
@@ -138,21 +138,26 @@ function payWords({ state, paidBy }: Debt, { amount, way }: NextTo<'pay'>, money
     return `Replace it with a new refund of ${sum}, or resolve it as paid outside the provider: the customer did not get this money.`;
   if (state === 'kept')
     return `The order is cancelled, but the provider still has ${sum} of the customer's money. Unless someone has returned it by hand, refund it.`;
-  const pay = `Pay ${sum} now, ${WAYS[way]}, unless someone already has.`;
+  const pay = `${payNow(next, money)}, unless someone already has.`;
   return state === 'held'
     ? `${pay} Only the operator who resolved it pays. The resolve takes effect by itself once the provider shows the money. To pay by other means, first resolve it as paid outside the provider.`
     : pay;
 }
 
+const payNow = ({ amount, way, doubt }: NextTo<'pay' | 'taken-on'>, money: Format): string =>
+  doubt
+    ? `Then pay what is left of ${money(amount)}, ${WAYS[way]}`
+    : `Pay ${money(amount)} now, ${WAYS[way]}`;
+
 function decideWords(debt: Debt, { about }: NextTo<'decide'>, money: Format): string {
   const { refundId, state, left, amountDue = 0, stop, actions } = debt;
   const ids = about.join(', ');
-  if (refundId === undefined)
+  if (refundId === undefined && state !== 'kept')
     return `Its refund ${ids} has failed, and a retry sends no second one. Resolve it, and then return ${money(left)} in the provider's dashboard or outside the provider.`;
-  if (state === 'failed') {
+  if (state === 'failed' || state === 'kept') {
     return about.length > 0
       ? `Decide whether ${ids} paid the ${money(left)} of this refund that the customer did not get. Pay nothing until then.`
-      : `Ask the operator of the resolve whether they have paid ${money(left)}. If so, resolve it as paid outside the provider once more. If not, replace it with a new refund.`;
+      : `Ask the operator of the resolve whether they have paid ${money(left)}. If so, resolve it as paid outside the provider once more. If not, pay it with a new refund.`;
   }
   const notOwed = 'If it is not owed, withdraw it.';
   const rest =

@@ -38,7 +38,7 @@ export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
     .filter((one) => one.refundId === refundId)
     .flatMap(({ inAdditionTo = [] }) => inAdditionTo);
   const checkFirst = laterRefunds(books, new Date(refund.createdAt)).filter(
-    (id) => !about.includes(id) && !answered.includes(id),
+    (id) => ![...about, ...answered, ...replacedBy.map((part) => part.id)].includes(id),
   );
   const isClear = about.length === 0 && !mayBePaid(cover) && draw(books, left) === left;
   return {

@@ -191,7 +191,7 @@ function freeMoneyOf(
       free.map((one) => [one.id, restOf(one, covers) - decidedPartOf(order.moneyActions, one.id)]),
     ),
     disputed: Math.max(0, disputed),
-    paidOutside: totalOf(outsidePaymentsOf(order, final, all)),
+    paidOutside: totalOf(outsidePaymentsOf(order, final, record, all)),
     promised: live
       .filter(({ linked, resolve }) => linked === undefined && !isPaidOutside(resolve))
       .map(({ own, byOperator }) => ({ own, amount: byOperator })),

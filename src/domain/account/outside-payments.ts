@@ -1,10 +1,11 @@
 /** The money that operators return outside the provider. */
 import type { Intervention } from '../../saga/model/index.ts';
-import { isLive } from './money-facts.ts';
-import type { OrderFacts, OwnRefund } from './money-facts.ts';
-import { balanceAt } from './resolve-covers.ts';
+import type { ReportedRefund } from '../payment-contract.ts';
+import { isLive, providerRefundsOf, totalOf } from './money-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
+import { balanceAt, sameIn } from './resolve-covers.ts';
 import type { Covers } from './resolve-covers.ts';
-import { termsOf } from './resolve-terms.ts';
+import { followsOwnCall, termsOf } from './resolve-terms.ts';
 
 export interface OutsidePayment {
   readonly amount: number;
@@ -18,6 +19,7 @@ export interface OutsidePayment {
 export function outsidePaymentsOf(
   order: OrderFacts,
   refunds: readonly OwnRefund[],
+  record: PaymentRecord | null,
   covers: Covers,
 ): OutsidePayment[] {
   const ofRefunds = refunds.flatMap((own) => {
@@ -28,11 +30,24 @@ export function outsidePaymentsOf(
   });
   const resolve = covers.compensation?.resolve;
   const terms = termsOf(resolve);
+  const inDoubt = totalOf(failedLateCompensations(resolve, record));
   return [
     ...ofRefunds,
-    ...(terms ? paymentOf(resolve, balanceAt(order, terms)) : []),
+    ...(terms ? paymentOf(resolve, balanceAt(order, terms) - inDoubt) : []),
     ...covers.settlements.flatMap((one) => paymentOf(one.resolve, one.byOperator)),
   ];
+}
+
+/** The compensation's own refunds that have shown after its payment outside, and have then failed. */
+export function failedLateCompensations(
+  resolve: Intervention | undefined,
+  record: PaymentRecord | null,
+): ReportedRefund[] {
+  const terms = termsOf(resolve);
+  if (!terms?.paidOutside || !followsOwnCall(terms)) return [];
+  return providerRefundsOf(record).filter(
+    (one) => one.isCompensation && !isLive(one) && !sameIn(terms.view, one),
+  );
 }
 
 const paymentOf = (resolve: Intervention | undefined, amount: number): OutsidePayment[] =>

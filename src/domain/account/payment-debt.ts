@@ -14,6 +14,7 @@ import {
   resolveOf,
 } from './money-facts.ts';
 import { isKnownCharged, isOnlyAuthorized } from './money-statement.ts';
+import { failedLateCompensations } from './outside-payments.ts';
 import { WAIT_FOR_CALL, WAIT_FOR_PROVIDER, whileHeld } from './refund-debts.ts';
 import { balanceAt } from './resolve-covers.ts';
 import type { Cover } from './resolve-covers.ts';
@@ -95,15 +96,22 @@ function whileStuck(books: Books, step: StepRecord): State {
 }
 
 /** A new refund is no use during a dispute, or if the last one has failed too. */
-function whileKept({ money, refunds, isDisputed }: Books): State {
+function whileKept({ money, refunds, record, isDisputed }: Books): State {
   const { amountKept: left, remainder } = money;
   const last = refunds.findLast(({ isWithdrawn }) => !isWithdrawn);
   const canRefund = !isDisputed && remainder > 0;
   const way = canRefund && (last === undefined || isLive(last)) ? 'refund' : 'outside';
+  // An operator took on $45 outside, and the call's own $45 then showed and failed. They may have left it to that.
+  const mayBePaid =
+    failedLateCompensations(money.covers.compensation?.resolve, record).length > 0 &&
+    money.amountSettled === 0 &&
+    last === undefined;
   return {
     state: 'kept',
     left,
-    next: { do: 'pay', amount: way === 'refund' ? remainder : left, way, checkFirst: [] },
+    next: mayBePaid
+      ? { do: 'decide', about: [], checkFirst: [] }
+      : { do: 'pay', amount: way === 'refund' ? remainder : left, way, checkFirst: [] },
     actions: actionsOf({ refund: canRefund, resolve: true, 'pay-outside': true }),
     amountDue: left,
   };

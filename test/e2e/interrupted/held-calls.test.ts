@@ -253,7 +253,7 @@ describe('a stuck call that returns money of an order of 3000', () => {
       await refund.until('succeeded');
       assert.match(
         await order.statusText(),
-        /Pay \$7.00 now, outside.*Charged \$30.00, refund of \$7.00 left to an operator, dispute/s,
+        /took on \$7.00 on .*, to pay outside.*Charged \$30.00, refund of \$7.00 left to an operator, dispute/s,
       );
       await order.assertAgreed();
 
@@ -261,7 +261,7 @@ describe('a stuck call that returns money of an order of 3000', () => {
 
       await refund.until('failed');
       assert.equal((await order.read()).amountRefunded, 700);
-      assert.match(await order.statusText(), /Start a new refund for the other \$3.00 only/);
+      assert.match(await order.statusText(), /Replace it with a new refund of \$3.00/);
       await refund.act('resolve', { ...OUTSIDE, why: 'again' }, 409);
       await order.assertAgreed();
     });

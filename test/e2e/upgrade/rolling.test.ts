@@ -77,6 +77,31 @@ describe('a rolling deploy from the last release', function () {
     });
   }
 
+  it('takes a withdrawal only once the old processes are gone, and an old worker then honors it', async () => {
+    const orderId = await confirmedOrder(current);
+    await old.payment.faults([REJECTED_REFUND]);
+    const body = { amount: 300, restock: true };
+    const path = (await requestRefund(current, orderId, body, 'respond-async')).headers.get(
+      'location',
+    )!;
+    await untilStuck(current, { path, step: 'refund' });
+    await old.payment.faults([]);
+    const withdraw = () =>
+      current.send(`${path}/withdraw`, { token: 'ops-token', body: { why: 'twice' } });
+    assert.equal((await withdraw()).json['type'], '/problems/upgrade-in-progress');
+    await Promise.all([workers.old.stop(), old.roles.api.stop()]);
+
+    // Postgres may list a connection for a moment after its process has ended.
+    await until(async () => (await withdraw()).status === 202);
+    await workers.old.start();
+
+    await until(async () => (await current.get(path)).json['status'] === 'failed');
+    assert.deepEqual(
+      [(await current.get(path)).json['failureCode'], await ledgersOf(current, orderId)],
+      ['withdrawn', ['charge', 'reserve']],
+    );
+  });
+
   it('leaves histories that the current build can replay', async () => {
     assert.deepEqual(await unreplayable(old.temporal), []);
   });

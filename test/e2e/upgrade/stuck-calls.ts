@@ -1,6 +1,5 @@
 /** An operator's retry and resolve, in the form that every release accepts. */
 import assert from 'node:assert/strict';
-import { HELD_WARNING } from '../../../src/api/orders/resolve-warnings.ts';
 import type { ServiceFault } from '../../support/downstream.ts';
 import type { StepDocument } from '../../../src/orders/documents.ts';
 import { until } from '../../support/until.ts';
@@ -38,7 +37,7 @@ async function act(system: System, { path, step }: Call, action: Action, fields:
     request,
   );
   assert.equal(status, 202, text);
-  return String(json['warning']).startsWith(HELD_WARNING);
+  return String(json['warning']).startsWith('The call is held');
 }
 
 /** Retries a call that a fault keeps stuck. @returns its audit entries. */
@@ -81,5 +80,7 @@ export async function assertSettles(
   const last = { action, who: 'ada', operator: 'ops', why: LAST_WHY, at: audit.at(-1)?.at };
   const resolvesMoney = action === 'resolve' && call.step !== 'restock';
   const unread = resolvesMoney && system.showsPaymentUnread && { paymentUnread: true };
-  assert.deepEqual(audit, [...earlier, { ...last, ...unread, ...outside }]);
+  const left = outside &&
+    call.step === 'refund' && { amountLeft: (await system.get(call.path)).json['amount'] };
+  assert.deepEqual(audit, [...earlier, { ...last, ...unread, ...outside, ...left }]);
 }

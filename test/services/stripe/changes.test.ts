@@ -220,17 +220,17 @@ describe('the capability "changes" in Stripe mode', () => {
       assert.equal(stripe.moneyOf(order).refunded, 1000);
     });
 
-    it('does not fit if that refund in the Dashboard has failed, because the first may still be paid', async () => {
+    it('fits if that refund in the Dashboard has failed, because the first may be resolved or withdrawn', async () => {
       await service.charge(order);
       stripe.fail('refund', 'error-before');
       await service.refund(order, 400);
       refundOutside(400);
       failRefund();
 
-      const { body } = await service.refund(order, 601, 'large');
+      assert.equal((await service.refund(order, 1000, 'all')).status, 201);
 
-      assert.equal(body['failureCode'], 'amount_too_large');
-      assert.equal((await service.refund(order, 600, 'rest')).status, 201);
+      assert.equal((await service.refund(order, 400)).status, 422);
+      assert.equal(stripe.moneyOf(order).refunded, 1000);
     });
 
     /** Makes a refund at Stripe under a key of ours, as a call does that takes effect late. */
