@@ -2,13 +2,11 @@
 import type { OrderMoney, ReturnedRefund } from '../domain/account/index.ts';
 import { isAddedStep } from '../domain/added-steps.ts';
 import type { Attention } from '../domain/attention.ts';
-import { amountDisputed, rulesOutRefunds } from '../domain/dispute.ts';
+import { rulesOutRefunds } from '../domain/dispute.ts';
 import { HELD_BECAUSE } from '../domain/failures.ts';
 import { formatMoney } from '../domain/money.ts';
-import { partialCaptureAdvice } from '../domain/partial-capture.ts';
 import { reportsRejection } from '../domain/rejections.ts';
 import type { OrderDocument } from '../orders/documents.ts';
-import type { StepRecord } from '../saga/model/index.ts';
 import { shopNameOf } from './order.ts';
 
 const ATTENTION_LABELS: Readonly<Record<string, string>> = {
@@ -61,9 +59,6 @@ export function whyStuck(step: string, lastError: string | undefined): string {
     : `${service} has not confirmed it.`;
 }
 
-export const keptAdvice = (amountKept: number, currency: string): string =>
-  `The order is cancelled, but the provider holds ${formatMoney(amountKept, currency)} of the customer's money. Unless someone has returned it by hand, refund it. If that fails too, resolve the payment and return it by other means.`;
-
 export function disputeAdvice(
   dispute: NonNullable<OrderMoney['dispute']>,
   currency: string,
@@ -93,41 +88,3 @@ export const moneyAdvice = ({
   ...(dispute ? [disputeAdvice(dispute, currency)] : []),
   ...returnedRefunds.map((one) => returnedAdvice(one, currency)),
 ];
-
-/** What to do about a stuck compensation whose payment is captured or disputed only in part. Undefined for any other. */
-export function partialPaymentAdvice(
-  { name }: Pick<StepRecord, 'name'>,
-  order: OrderMoney,
-): string | undefined {
-  const {
-    amount,
-    amountRefunded = 0,
-    amountPending = 0,
-    amountCaptured,
-    currency,
-    dispute,
-  } = order;
-  if (name !== 'payment') return undefined;
-  if (amountCaptured && !dispute && amountRefunded + amountPending === 0)
-    return partialCaptureAdvice({ amountCharged: amountCaptured, currency }, false);
-  const rest = (amountCaptured ?? amount) - amountRefunded - amountDisputed(dispute);
-  if (!rulesOutRefunds(dispute) || rest <= 0 || amountPending > 0) return undefined;
-  return `The dispute rules out a refund, but leaves ${formatMoney(rest, currency)} owed. To return that, first resolve the payment as paid outside the provider.`;
-}
-
-export const RETRY_PAYS_BOTH =
-  'With this retry, the customer gets this refund in addition to those that were made at the provider.';
-
-/** For a retry that has not named all refunds that were made at the provider. Undefined for any other. */
-export function stillStopped(
-  { stoppedBy = [] }: { readonly stoppedBy?: readonly string[] },
-  named: readonly string[] = [],
-): string | undefined {
-  const ids = stoppedBy.filter((id) => !named.includes(id));
-  return ids.length > 0
-    ? `The refund is not sent, because someone has refunded at the provider since it was requested (${ids.join(', ')}).`
-    : undefined;
-}
-
-export const BEFORE_LIFT =
-  'This lifts the hold, and sends the call. First make sure that the operator of the resolve is not refunding it.';

@@ -56,7 +56,7 @@ const inWords = (identifier: string): string =>
     .replace(/(?<=[a-z0-9])[A-Z](?=[a-z])/g, (initial) => ` ${initial.toLowerCase()}`)
     .replace(/[-_]/g, ' ');
 
-/** A step's verbs in this order. With manual capture the payment is a hold, until the capture may have charged it. */
+/** A step's verbs in this order. With manual capture the payment is an authorization, until the capture may have charged it. */
 export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {
   const capture = steps.find((step) => step.name === 'capture');
   if (name !== 'payment' || capture === undefined) return labelsOf(name);

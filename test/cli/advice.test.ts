@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { Evidence, RefundEvidence } from '../../src/cli/evidence/evidence.ts';
-import { evidenceLines } from '../../src/cli/explain/show.ts';
+import { evidenceLines, factsOf } from '../../src/cli/explain/show.ts';
+import { orderHints, refundHints } from '../../src/cli/orders/order-hints.ts';
 import { orderLines } from '../../src/cli/orders/order-text.ts';
-import { refundLines, retryRefundHints } from '../../src/cli/orders/refund-text.ts';
+import { refundLines } from '../../src/cli/orders/refund-text.ts';
 import type { Terminal } from '../../src/cli/terminal.ts';
 import { changes } from '../../src/client/order.ts';
 import { documentOfRow } from '../../src/orders/documents.ts';
-import type { OrderDocument } from '../../src/orders/documents.ts';
-import { documentOfRefund } from '../../src/orders/refund-documents.ts';
+import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
 import { withPayment } from '../../src/orders/store/order-rows.ts';
 import type { StepRecord } from '../../src/saga/common/index.ts';
 import { stepOf } from '../../src/saga/common/index.ts';
@@ -17,7 +17,7 @@ import { CONFIRMED, evidenceOf, SOLD_OUT } from './evidence.ts';
 const UI = { namespace: 'default', temporalUiUrl: undefined };
 const TERMINAL = { paint: (_style: string, text: string) => text } as Terminal;
 const RESOLVE = {
-  interventions: [{ action: 'resolve', who: 'ada', why: 'x', at: 'then' }],
+  interventions: [{ action: 'resolve', who: 'ada', why: 'x', at: '2026-01-08T12:00:00Z' }],
 } as const;
 
 const step = (name: string, fields: Partial<StepRecord>): StepRecord => ({
@@ -38,6 +38,8 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
   const { order } = evidenceOf(CONFIRMED);
   return {
     ...order,
+    id: 'REF-1',
+    status: fields.state === 'stuck' ? 'needs_attention' : 'confirmed',
     input: {
       refundId: 'REF-1',
       orderId: order.id,
@@ -51,15 +53,25 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
     items: [],
     failedLaterAt: undefined,
     failedLaterCode: null,
-    stoppedBy: [],
     workflow: undefined,
   };
 }
 
 const documentOf = ({ order }: Evidence): OrderDocument =>
   documentOfRow(UI, withPayment(order, [], null));
+const withAccount = (evidence: Evidence): Evidence => ({
+  ...evidence,
+  order: withPayment(evidence.order, evidence.refunds, null),
+});
 const explained = (evidence: Evidence): string =>
-  evidenceLines(TERMINAL, { ...evidence, order: withPayment(evidence.order, [], null) }).join('\n');
+  evidenceLines(TERMINAL, withAccount(evidence)).join('\n');
+const withRefund = (fields: Partial<StepRecord>): Evidence =>
+  withAccount({ ...evidenceOf(CONFIRMED), refunds: [refundWith(fields)] });
+
+function listed(evidence: Evidence): string {
+  const { order, refunds } = factsOf(evidence);
+  return refundLines(TERMINAL, refunds, [order]).join('\n');
+}
 
 describe('the CLI’s advice for a stopped order', () => {
   const adviceFor = (fields: Partial<OrderDocument>): string | undefined => {
@@ -97,18 +109,18 @@ describe('the CLI’s advice after a resolve', () => {
   for (const [state, fields, advice] of [
     ['stuck', {}, /Wait: a call may be in flight/],
     ['done', {}, /Pay nothing: the provider has refunded it/],
-    ['resolved', {}, /Pay \S+ now, as one refund/],
+    ['resolved', {}, /ada took on \S+ on 8 January 2026, to pay as a refund in the provider/],
     ['resolved', { outcomeUnknown: true }, /Check the provider first: a call may have refunded it/],
   ] as const) {
     it(`follows the runbook for ${state} ${JSON.stringify(fields)}`, () => {
       const order = withSteps(step('payment', { compensationState: state, ...RESOLVE, ...fields }));
-      const refund = refundWith({ state, ...RESOLVE, ...fields });
+      const refund = withRefund({ state, ...RESOLVE, ...fields });
 
       assert.match(orderLines(TERMINAL, documentOf(order), []).join('\n'), advice);
       assert.match(explained(order), advice);
-      assert.match(refundLines(TERMINAL, [documentOfRefund(UI, refund)]).join('\n'), advice);
-      assert.match(explained({ ...evidenceOf(CONFIRMED), refunds: [refund] }), advice);
-      assert.deepEqual(retryRefundHints(documentOfRefund(UI, refund)), []);
+      assert.match(listed(refund), advice);
+      assert.match(explained(refund), advice);
+      assert.deepEqual(orderHints(factsOf(refund)), []);
     });
   }
 
@@ -116,7 +128,7 @@ describe('the CLI’s advice after a resolve', () => {
     'a payment without a result': [
       step('payment', { state: 'unknown', compensationState: 'resolved' }),
     ],
-    'a hold': [
+    'an authorization': [
       step('payment', { compensationState: 'resolved' }),
       step('capture', { state: 'pending' }),
     ],
@@ -133,22 +145,36 @@ describe('the CLI’s advice after a resolve', () => {
   }
 
   it('sends the operator to the provider for a refund whose result is lost', () => {
-    const refund = documentOfRefund(UI, refundWith({ state: 'unknown' }));
-
-    assert.match(
-      refundLines(TERMINAL, [refund]).join('\n'),
-      /refund: unknown\n.*Check the provider/,
-    );
+    assert.match(listed(withRefund({ state: 'unknown' })), /refund: unknown\n.*Check the provider/);
   });
 
   it('names the stuck step in the command that it suggests', () => {
-    const [hint] = retryRefundHints(documentOfRefund(UI, refundWith({ state: 'stuck' })));
+    const [hint] = orderHints(factsOf(withRefund({ state: 'stuck' })));
 
     assert.match(hint ?? '', /retry-refund \S+ REF-1 --step refund /);
   });
 });
 
-describe('the CLI’s words for a hold', () => {
+describe('the commands that the CLI suggests for a debt', () => {
+  const stuck = factsOf(withRefund({ state: 'stuck' })).refunds[0]!;
+  const hintsFor = (fields: object): string[] =>
+    refundHints({ ...stuck, debt: { ...stuck.debt, ...fields } } as RefundDocument);
+
+  it('are none without an action that this release knows, although its step is stuck', () => {
+    assert.deepEqual(hintsFor({ actions: ['forgive'] }), []);
+  });
+
+  it('quote a provider’s ID for the shell, and pass on no control character', () => {
+    const stop = { refunds: ['re 1;\u001b'], amountInAll: 5, amountDue: 3 };
+
+    const [hint, ...others] = hintsFor({ actions: ['retry'], stop });
+
+    assert.match(hint ?? '', /both, ¥5 in all: .* --in-addition-to 're 1;�' --why/);
+    assert.deepEqual(others, []);
+  });
+});
+
+describe('the CLI’s words for an authorization', () => {
   for (const [capture, outcome, verb] of [
     ['pending', undefined, 'Release hold'],
     ['unknown', 'voided', 'Release hold'],

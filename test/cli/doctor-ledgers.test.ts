@@ -86,7 +86,7 @@ describe('doctor, on the ledgers,', () => {
     );
   });
 
-  it('does not take a tombstone or a hold for the lost effect', async () => {
+  it('does not take a tombstone or an authorization for the lost effect', async () => {
     await confirmedOrder();
 
     assert.match(await findings(() => ['authorize', 'void']), /^fail .*\nwarn /);

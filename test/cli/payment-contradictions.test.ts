@@ -7,8 +7,10 @@ import type {
   RefundEvidence,
   ReportedRefund,
 } from '../../src/cli/evidence/evidence.ts';
+import { termsFor } from '../../src/domain/account/index.ts';
 import type { PaymentView } from '../../src/domain/payment-contract.ts';
 import { responseOf } from '../../src/orders/responses.ts';
+import { withdrawnResult } from '../../src/orders/store/refund-rows.ts';
 import { pendingSteps } from '../../src/saga/common/index.ts';
 import type { SagaOutcome, StepRecord } from '../../src/saga/common/index.ts';
 import { orderSaga } from '../../src/workflows/order-saga.ts';
@@ -29,7 +31,7 @@ import {
 type State = StepRecord['state'];
 
 const { orderId, amountMinor: ALL, currency } = ORDER;
-const HOLD: LedgerEntry = { ...CHARGE, kind: 'authorize' };
+const AUTHORIZATION: LedgerEntry = { ...CHARGE, kind: 'authorize' };
 const confirmedOrder = evidenceOf(CONFIRMED);
 const cancelledOrder = evidenceOf(SOLD_OUT);
 
@@ -77,7 +79,6 @@ function refund(
     items: [],
     failedLaterAt: undefined,
     failedLaterCode: null,
-    stoppedBy: [],
     input: { refundId: id, orderId, amountMinor, currency, restock: states.length > 1 },
     steps: pendingSteps(refundSaga, id, plan).map((step, at) => ({ ...step, state: states[at]! })),
   };
@@ -112,6 +113,18 @@ const A_ENTRY = entry('A:refund', 300);
 const PENDING = refund('A', 300, 'processing', 'running');
 const REJECTED = refund('A', 300, 'cancelled', 'refused');
 const RESOLVED = refund('A', 300, 'confirmed', 'resolved');
+const withStep = (one: RefundEvidence, fields: Partial<StepRecord>): RefundEvidence => ({
+  ...one,
+  steps: [{ ...one.steps![0]!, ...fields }],
+});
+const WITHDRAWN = withStep(REJECTED, withdrawnResult(false));
+const TERMS = {
+  ...termsFor(null, false, true),
+  paidBy: { refunds: [], disputed: 0, outside: 300 },
+};
+const PAID_OUTSIDE = withStep(RESOLVED, {
+  interventions: [{ action: 'resolve', who: 'ada', why: 'x', at: AT, terms: TERMS }],
+});
 const FAILED_LATER = { ...A, failedLaterAt: new Date() };
 const restocked = refunded(
   [refund('B', ALL, 'confirmed', 'done', 'done')],
@@ -147,16 +160,45 @@ const VIEW = {
   dispute: null,
 };
 
+/** The service lists the call of A as pending, and the provider has these refunds. */
+const withOpenCall = (
+  one: RefundEvidence,
+  ...providerRefunds: PaymentView['providerRefunds']
+): Evidence => ({
+  ...refunded([one], []),
+  charge: {
+    state: 'charged',
+    refunds: [reported('A:refund', 300, 'pending')],
+    view: { ...VIEW, providerRefunds },
+  },
+});
+const SENT = {
+  id: 're_1',
+  refundKey: 'A:refund',
+  isCompensation: false,
+  amount: 300,
+  status: 'pending',
+  pendingReason: null,
+  failureCode: null,
+  createdAt: AT,
+} as const;
+
 const SOUND: Readonly<Record<string, Evidence>> = {
-  'a hold and its capture': called(captured(HOLD, CHARGE), 'capture', `${orderId}:cap`),
-  'a voided hold': soldOut(HOLD, TOMBSTONE),
-  'a voided hold whose response says so': withResponseVersion2(soldOut(HOLD, TOMBSTONE)),
+  'an authorization and its capture': called(
+    captured(AUTHORIZATION, CHARGE),
+    'capture',
+    `${orderId}:cap`,
+  ),
+  'a voided authorization': soldOut(AUTHORIZATION, TOMBSTONE),
+  'a voided authorization whose response says so': withResponseVersion2(
+    soldOut(AUTHORIZATION, TOMBSTONE),
+  ),
   'a capture that was refunded': released(
-    manual(SOLD_OUT, ['done', 'done', 'unknown'], [HOLD, CHARGE, REFUND]),
+    manual(SOLD_OUT, ['done', 'done', 'unknown'], [AUTHORIZATION, CHARGE, REFUND]),
     `${orderId}:comp:inv`,
   ),
   'a declined capture': released(
-    manual(SOLD_OUT, ['done', 'done', 'refused'], [HOLD, TOMBSTONE]),
+    manual(SOLD_OUT, ['done', 'done', 'refused'], [AUTHORIZATION, TOMBSTONE]),
     `${orderId}:comp:inv`,
   ),
   'two partial refunds': refunded(
@@ -169,14 +211,11 @@ const SOUND: Readonly<Record<string, Evidence>> = {
   'a refund that failed later': called(refunded([FAILED_LATER], []), 'refund', 'A:refund'),
   'a refund that was resolved by bank transfer': refunded([RESOLVED], []),
   'a refund that was resolved at the provider': refunded([RESOLVED], ...OUTSIDE),
-  'a resolved refund that failed later, and whose own call never reached the provider': {
-    ...refunded([{ ...RESOLVED, failedLaterAt: new Date() }], []),
-    charge: {
-      state: 'charged',
-      refunds: [reported('A:refund', 300, 'pending')],
-      view: VIEW,
-    },
-  },
+  'a resolved refund that failed later, and whose own call never reached the provider':
+    withOpenCall({ ...RESOLVED, failedLaterAt: new Date() }),
+  'a refund that was paid outside': refunded([PAID_OUTSIDE], []),
+  'a withdrawn refund that the service has never seen': refunded([WITHDRAWN], []),
+  'a withdrawn refund whose call never reached the provider': withOpenCall(WITHDRAWN),
   'a restock': released(restocked, 'B:restock'),
   'two returns without money': returned(['A', 1], ['B', 2]),
   'a compensation of what an outside refund left': {
@@ -192,20 +231,45 @@ const viewed = (evidence: Evidence, view: PaymentView): Evidence => ({
 });
 
 const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
-  ['a hold that was never captured', captured(HOLD), /confirmed with 0 charges/],
-  ['a capture without a hold', captured(CHARGE), /charge has no hold/],
-  ['two holds', captured(HOLD, HOLD, CHARGE), /2 lines of authorize/],
-  ['a hold of another amount', captured({ ...HOLD, amount: 1 }, CHARGE), /not of what the order/],
   [
-    'a hold with automatic capture',
-    withPayment(confirmedOrder, [HOLD, CHARGE]),
+    'a withdrawn refund that was paid',
+    refunded([WITHDRAWN], [A_ENTRY]),
+    /was withdrawn and has a ledger entry/,
+  ],
+  [
+    'a withdrawn refund that the provider has',
+    withOpenCall(WITHDRAWN, SENT),
+    /was withdrawn, and .* as pending/,
+  ],
+  ['a rejected refund whose call is open', withOpenCall(REJECTED), /has failed, and .* as pending/],
+  [
+    'a call that has refunded beside a payment outside',
+    withOpenCall(PAID_OUTSIDE, SENT),
+    /paid outside, and its call has also made/,
+  ],
+  [
+    'a payment outside beside refunds of the whole charge',
+    refunded([PAID_OUTSIDE], [entry('re_1', ALL)]),
+    /has returned 1300, more than its charge/,
+  ],
+  ['an authorization that was never captured', captured(AUTHORIZATION), /confirmed with 0 charges/],
+  ['a capture without an authorization', captured(CHARGE), /charge has no hold/],
+  ['two authorizations', captured(AUTHORIZATION, AUTHORIZATION, CHARGE), /2 lines of authorize/],
+  [
+    'an authorization of another amount',
+    captured({ ...AUTHORIZATION, amount: 1 }, CHARGE),
+    /not of what the order/,
+  ],
+  [
+    'an authorization with automatic capture',
+    withPayment(confirmedOrder, [AUTHORIZATION, CHARGE]),
     /not use manual capture/,
   ],
-  ['a hold that stays', soldOut(HOLD), /hold was not voided/],
-  ['a hold that is lost', soldOut(), /hold is recorded as placed/],
+  ['an authorization that stays', soldOut(AUTHORIZATION), /hold was not voided/],
+  ['an authorization that is lost', soldOut(), /hold is recorded as placed/],
   [
     'a capture without an entry',
-    called(soldOut(HOLD, TOMBSTONE), 'capture', `${orderId}:cap`),
+    called(soldOut(AUTHORIZATION, TOMBSTONE), 'capture', `${orderId}:cap`),
     /capture took effect/,
   ],
   [
@@ -315,7 +379,7 @@ const FAULTS: readonly (readonly [string, Evidence, RegExp])[] = [
   ],
 ];
 
-describe('the records of holds and refunds', () => {
+describe('the records of authorizations and refunds', () => {
   for (const [what, evidence] of Object.entries(SOUND)) {
     it(`agree for ${what}`, () => assert.deepEqual(contradictionsIn(evidence), []));
   }
@@ -358,7 +422,7 @@ describe('a partial capture that the payment service has refunded', () => {
     const evidence = manual(
       SOLD_OUT,
       ['done', 'refused', 'pending'],
-      [HOLD, { ...CHARGE, amount: 400 }, { ...REFUND, amount }],
+      [AUTHORIZATION, { ...CHARGE, amount: 400 }, { ...REFUND, amount }],
     );
     const partialCapture = { amountCharged: 400, currency };
     return contradictionsIn({ ...evidence, order: { ...evidence.order, partialCapture } });

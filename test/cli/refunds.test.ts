@@ -260,6 +260,12 @@ describe('the command line, after the order', () => {
     [[...SUBMIT, '-m', 'a=1', '-m', 'a=2'], /given twice/],
     [['refund', 'ORD-1', '--amount', '0'], /at least 1, unless goods/],
     [['ops', 'resolve-refund', 'ORD-1', 'REF-1'], /'--why <text>'/],
+    [
+      ['ops', 'resolve-refund', 'ORD-1', 'REF-1', '--why', 'x', '--amount', '3'],
+      /needs --paid-outside/,
+    ],
+    [['ops', 'resolve', 'ORD-1', 'payment', '--why', 'x', '--amount', '3'], /needs --paid-outside/],
+    [['ops', 'decide-refund', 'ORD-1', 'REF-1', '--why', 'x'], /--paid-by or --in-addition-to/],
   ] as const) {
     it(`rejects "${args.join(' ')}" with 2`, async () => {
       const ran = await run(...args);

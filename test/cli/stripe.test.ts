@@ -56,7 +56,7 @@ describe('the command line, with Stripe and manual capture', () => {
     await stripe.close();
   });
 
-  it('shows a captured hold with its payment id, and no compensation of the capture', async () => {
+  it('shows a captured authorization with its payment id, and no compensation of the capture', async () => {
     const orderId = orderIdOf(await submit('pm_card_visa'));
     const { id } = stripe.intentOf(orderId);
 
@@ -70,7 +70,7 @@ describe('the command line, with Stripe and manual capture', () => {
     );
   });
 
-  it('explains a voided hold and a decline', async () => {
+  it('explains a voided authorization and a decline', async () => {
     const soldOut = orderIdOf(await submit('pm_card_visa', 'SOLD-OUT'));
     const declined = orderIdOf(await submit('pm_card_visa_chargeDeclinedInsufficientFunds'));
 
@@ -78,7 +78,7 @@ describe('the command line, with Stripe and manual capture', () => {
     assert.match(await explained(declined), /state: declined, .*decline code insufficient_funds/);
   });
 
-  it('explains a hold that expired before its capture', async () => {
+  it('explains an authorization that expired before its capture', async () => {
     const capture = stripe.hold('capture');
     const orderId = orderIdOf(await submit('pm_card_visa', 'DEFAULT', '-w', '0'));
     await capture.arrived;
@@ -169,6 +169,27 @@ describe('the command line, with Stripe and manual capture', () => {
     await until(async () => (await stack.get(`/orders/${orderId}`)).json['amountRefunded'] === 0);
     assert.match(await explained(orderId), /failed after it had succeeded/);
     assert.equal((await run(...refund)).exitCode, 1);
+  });
+
+  it('finds nothing wrong with a withdrawn refund whose call has no result', async () => {
+    const orderId = orderIdOf(await submit('pm_card_visa'));
+    const api = await stack.startApi({ ATTENTION_AFTER_SECONDS: '2', STEP_TIMEOUT_MS: '1000' });
+    stripe.fail('refund', 'error-before', 100);
+    const headers = { 'idempotency-key': 'withdrawn', prefer: 'respond-async' };
+    const { json } = await stack.send(`/orders/${orderId}/refunds`, { body: {}, headers, api });
+    const refundId = String(json['refundId']);
+    const read = async () => (await stack.get(`/orders/${orderId}/refunds/${refundId}`)).json;
+    await until(async () => (await read())['needsAttention'] === true, 30_000);
+
+    await run('ops', 'withdraw-refund', orderId, refundId, '--why', 'twice');
+    await until(async () => (await read())['failureCode'] === 'withdrawn', 30_000);
+    stripe.heal();
+
+    assert.match(await explained(orderId), /state: refund \S+ of \$10\.00 pending/);
+    const audit = await run('audit', '--from', '2020-01-01');
+    assert.match(audit.out, /Orders: [1-9]/);
+    assert.ok(!audit.out.includes(orderId), audit.out);
+    assert.doesNotMatch((await run('doctor')).out, /^\w+ +(?:refunds|resolves) +(?! |none)/m);
   });
 
   it('checks the key, the settings and the webhook secret', async () => {

@@ -181,6 +181,14 @@ describe('the client’s writes', () => {
     );
   });
 
+  it('leave the amount of a replacement of all to the API', async () => {
+    const { shop, received } = await stub(json(201, { ...REFUND, status: 'succeeded' }));
+
+    await shop.orders.refund('ORD-1', { amount: 'all', replaces: 'REF-0' }, KEY);
+
+    assert.equal(received[0]?.body, '{"replaces":"REF-0"}');
+  });
+
   it('reject a bad amount, key, address or token before sending', async () => {
     const { shop, url, received } = await stub(CONFIRMED);
     const amounts = [NaN, undefined, null, -1, 2.5, Infinity, 2 ** 53, '300', 'ALL', 3n];

@@ -78,8 +78,8 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   const raceCheck = checksOn(service, RACES);
   const overtakingCheck = checksOn(service, COMPENSATE_AFTER_MS.length);
   const { amount } = calls;
-  const [held, charged] = [`authorize ${amount}`, `charge ${amount}`];
-  const refunded = [held, charged, `refund ${amount}`];
+  const [authorized, charged] = [`authorize ${amount}`, `charge ${amount}`];
+  const refunded = [authorized, charged, `refund ${amount}`];
   const authorize = async (order: TestOrder): Promise<void> =>
     assertFields(await calls.authorize(order), 201, { chargeKey: order.key, amount });
   return [
@@ -87,14 +87,14 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
       await concurrently(() => authorize(order));
       const { state } = await calls.read(order);
       assert.equal(state, 'authorized', `its state is ${String(state)}`);
-      return calls.requireEntries(order, [held]);
+      return calls.requireEntries(order, [authorized]);
     }),
     raceCheck('capture', 'captures a hold once, under any key', async (order) => {
       await authorize(order);
       for (const response of await concurrently((index) => calls.capture(order, index % 2))) {
         assertFields(response, 201, { chargeKey: order.key, amount }, '/capture');
       }
-      await calls.requireEntries(order, [held, charged]);
+      await calls.requireEntries(order, [authorized, charged]);
       assertOutcome(await service.compensate(order), 'refunded');
       return calls.requireEntries(order, refunded);
     }),
@@ -103,7 +103,7 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
       assertOutcome(await service.compensate(order), 'voided');
       assertVoided(await calls.capture(order));
       assertVoided(await calls.authorize(order));
-      return calls.requireEntries(order, [held]);
+      return calls.requireEntries(order, [authorized]);
     }),
     check('no-hold', 'declines a capture without a hold', async (order) => {
       assertRejected(await calls.capture(order), 'payment-declined');
@@ -121,7 +121,7 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
         if (capture.status !== 201) assertVoided(capture);
         const isVoid = capture.status !== 201 && outcomeOf(compensation) === 'voided';
         assertOutcome(compensation, isVoid ? 'voided' : 'refunded');
-        return calls.requireEntries(order, isVoid ? [held] : refunded);
+        return calls.requireEntries(order, isVoid ? [authorized] : refunded);
       },
     ),
   ];

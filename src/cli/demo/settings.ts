@@ -8,7 +8,7 @@ const DEFAULTS = {
   RECONCILE_INTERVAL_SECONDS: '5',
 };
 
-/** The demo calls its own API, relies on the order defaults, and counts charges instead of holds. */
+/** The demo calls its own API, relies on the order defaults, and counts charges instead of authorizations. */
 const NEVER_USED = /^(?:ORDER_SAGA_|STRIPE_|ORDER_DEFAULTS$|PAYMENT_(?:PROVIDER|CAPTURE)$)/;
 
 /**

@@ -12,8 +12,8 @@ import type { Databases } from './databases.ts';
 /** Wrong credentials, or a gateway without its service. */
 const SUSPECT_STATUSES = new Set([401, 407, 502, 503, 504]);
 
-/** The shortest hold on a major card lasts 4 days and 18 hours. */
-const SHORTEST_HOLD_SECONDS = 410_400;
+/** The shortest authorization on a major card lasts 4 days and 18 hours. */
+const SHORTEST_AUTHORIZATION_SECONDS = 410_400;
 
 export async function shopStepChecks(
   config: Config,
@@ -30,9 +30,9 @@ export async function shopStepChecks(
 }
 
 function ofWait({ stepWaitSeconds, payments }: Config): Check[] {
-  if (payments.capture !== 'manual' || stepWaitSeconds <= SHORTEST_HOLD_SECONDS) return [];
+  if (payments.capture !== 'manual' || stepWaitSeconds <= SHORTEST_AUTHORIZATION_SECONDS) return [];
   const detail = `is ${stepWaitSeconds}, but some cards' holds expire after 4 days and 18 hours, which cancels the order`;
-  const todo = `Set it to at most ${SHORTEST_HOLD_SECONDS}, or set PAYMENT_CAPTURE=automatic.`;
+  const todo = `Set it to at most ${SHORTEST_AUTHORIZATION_SECONDS}, or set PAYMENT_CAPTURE=automatic.`;
   return [{ name: 'ORDER_STEP_WAIT_SECONDS', ...warn(detail, todo) }];
 }
 

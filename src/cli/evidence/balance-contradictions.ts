@@ -49,7 +49,7 @@ function ofKeptPayment({ order, charge: { state = '', view } }: Evidence): reado
 
 function ofCancelled(evidence: Evidence, name: BundledStep): readonly string[] {
   const { kind, done, compensated } = WORDS[name];
-  // With manual capture, the step `payment` only places the hold.
+  // With manual capture, the step `payment` only authorizes.
   const maker = (name === 'payment' && stepOf(evidence, 'capture')) || stepOf(evidence, name);
   const isInLedger = entriesOf(evidence[name], kind).length > 0;
   const found: string[] = [];

@@ -4,7 +4,7 @@ import type { Evidence, LedgerEntry } from './evidence.ts';
 export interface Counts {
   readonly orders: number;
   readonly charges: number;
-  /** The number of holds, if any was placed. */
+  /** The number of authorizations, if there is any. */
   readonly holds?: number;
   readonly refunds: number;
   readonly reservations: number;

@@ -173,7 +173,7 @@ const isLedger = (value: unknown): value is readonly LedgerEntry[] =>
 
 const isText = (value: unknown): boolean => typeof value === 'string';
 
-/** What the provider holds, by the ledger of a service that reports no view. */
+/** The provider's balance, by the ledger of a service that reports no view. */
 export function amountsOfLedger(payment: ServiceEvidence): Amounts {
   const sum = (kind: 'charge' | 'refund'): number =>
     Math.round(totalOf(entriesOf(payment, kind))) || 0;

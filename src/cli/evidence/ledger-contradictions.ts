@@ -21,7 +21,7 @@ export function ledgerContradictions(evidence: Evidence): readonly string[] {
       ...countContradictions(evidence, name),
       ...callContradictions(evidence, name),
     ]),
-    ...holdContradictions(evidence),
+    ...authorizationContradictions(evidence),
   ];
 }
 
@@ -82,14 +82,16 @@ function countContradictions(evidence: Evidence, name: BundledStep): readonly st
   return found;
 }
 
-/** With manual capture a hold comes before the charge. With automatic capture there is none. */
-function holdContradictions({ order, payment }: Evidence): readonly string[] {
-  const hasHold = entriesOf(payment, 'authorize').length > 0;
+/** With manual capture an authorization comes before the charge. With automatic capture there is none. */
+function authorizationContradictions({ order, payment }: Evidence): readonly string[] {
+  const isAuthorized = entriesOf(payment, 'authorize').length > 0;
   if (order.input.capture !== 'manual') {
-    return hasHold ? ['there is a hold, and the order does not use manual capture'] : [];
+    return isAuthorized ? ['there is a hold, and the order does not use manual capture'] : [];
   }
   const isCharged = entriesOf(payment, 'charge').length > 0;
-  return isCharged && !hasHold ? ['the order uses manual capture, and its charge has no hold'] : [];
+  return isCharged && !isAuthorized
+    ? ['the order uses manual capture, and its charge has no hold']
+    : [];
 }
 
 /** Each call that took effect must have a ledger entry. */

@@ -1,6 +1,6 @@
 import { areSameUnits, totalUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
 import { returnsGoods } from '../../domain/refund.ts';
-import { refundStatusOf } from '../../orders/store/refund-rows.ts';
+import { refundStatusOf, toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import { stepKeys } from '../../saga/model/index.ts';
 import type { StepRecord } from '../../saga/model/index.ts';
@@ -49,12 +49,15 @@ function moneyContradictions({ payment, charge }: Evidence, refund: RefundRow): 
   }
   if (amountMinor === 0) return [];
   if (status === 'failed') {
-    if (entry !== undefined) return [`${subject} has failed and has a ledger entry`];
+    const { isWithdrawn } = toOwnRefund(refund);
+    const ended = `${subject} ${isWithdrawn ? 'was withdrawn' : 'has failed'}`;
+    if (entry !== undefined) return [`${ended} and has a ledger entry`];
     if (reported === undefined || reported.status === 'failed') return [];
-    // A service lists a call without a result as pending, and a resolved call never gets one.
+    // A service lists a call without a result as pending, and a resolved or withdrawn call never gets one.
     const isUnsent = charge.view?.providerRefunds.every(({ refundKey }) => refundKey !== key);
-    if (state === 'resolved' && reported.status === 'pending' && isUnsent) return [];
-    return [`${subject} has failed, and the payment service reports it as ${reported.status}`];
+    if ((state === 'resolved' || isWithdrawn) && reported.status === 'pending' && isUnsent)
+      return [];
+    return [`${ended}, and the payment service reports it as ${reported.status}`];
   }
   // An operator returns a resolved refund by other means, and may have done so for one whose result is lost.
   if (state === 'resolved' || state === 'unknown') return [];

@@ -119,8 +119,8 @@ function blindShortfall({ order }: Evidence, record: PaymentRecord, resolved: Re
   const isBlind = terms ? terms.isStale && !terms.paidOutside && byOperator > 0 : hasCall;
   if (resolve === undefined || !isBlind || (linked && isLive(linked))) return [];
   const { amountCharged, providerRefunds, dispute } = record.view;
-  const held = amountCharged - totalOf(providerRefunds.filter(isLive)) - amountDisputed(dispute);
-  if (hasCall && held <= order.money.amountKept + totalOf(record.settlements)) return [];
+  const balance = amountCharged - totalOf(providerRefunds.filter(isLive)) - amountDisputed(dispute);
+  if (hasCall && balance <= order.money.amountKept + totalOf(record.settlements)) return [];
   const then = terms ? terms.view : viewAt(record, resolve.at);
   const when = terms ? 'while the payment could not be read' : 'without a record of who pays';
   const causes = [

@@ -20,13 +20,13 @@ export function moneyActionLines(
   hold: StepDocument['hold'],
 ): string[] {
   const { moneyActions = [], currency = '' } = order ?? {};
-  const own = moneyActions.filter((one) => one.refundId === refundId);
-  // The present hold has a line of its own, because one from before the table has no action.
-  const placing = hold && own.findLast(({ action }) => action === 'hold');
-  const isPresent = (one: MoneyAction): boolean =>
-    one === placing && one.who === hold?.who && one.why === hold.why;
+  // The present hold comes last, and says more than its action.
+  const isPresent = ({ action, at }: MoneyAction): boolean =>
+    action === 'hold' && hold !== undefined && Date.parse(at) === Date.parse(hold.at);
   return [
-    ...own.filter((one) => !isPresent(one)).map((one) => byLine(nameOf(one, currency), one)),
+    ...moneyActions
+      .filter((one) => one.refundId === refundId && !isPresent(one))
+      .map((one) => byLine(nameOf(one, currency), one)),
     ...(hold ? [byLine(`held by a ${hold.withdraws ? 'withdrawal' : 'resolve'}`, hold)] : []),
   ];
 }

@@ -31,6 +31,7 @@ export function debtHints(
   const unlessLater = later.length > 0 ? `, unless ${later.join(' or ')} is this money` : '';
   const both = each('--in-addition-to', stop?.refunds ?? []);
   const ifSame = stop && `If ${stop.refunds.join(', ')} is this money`;
+  const isPayable = next.do !== 'nothing' && next.do !== 'wait';
   const payOutside = (lead: string, amount: number, ...options: readonly string[]): string =>
     hint(
       `${lead} pay ${money(amount, currency)} by other means`,
@@ -47,7 +48,11 @@ export function debtHints(
       return [hint(when + unlessLater, 'retry', ...(isHeld ? ['--lift-hold'] : step), ...both)];
     },
     resolve: () => [
-      hint(ifSame ?? 'To settle it through the provider’s dashboard', 'resolve'),
+      hint(
+        ifSame ??
+          (isPayable ? 'To settle it through the provider’s dashboard' : 'To stop the call'),
+        'resolve',
+      ),
       ...(stop?.amountDue
         ? [hint(`${OWED_BOTH}, to settle it through the provider’s dashboard`, 'resolve', ...both)]
         : []),

@@ -76,7 +76,7 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     }),
     /charge 1000, charge 1000/,
   ],
-  ['capture-void', 'captures a cancelled hold', cancelsNothing, /returned 201/],
+  ['capture-void', 'captures a cancelled authorization', cancelsNothing, /returned 201/],
   [
     'no-hold',
     'reports a capture of nothing',
@@ -88,7 +88,12 @@ const FLAWS: readonly (readonly [string, string, Flaw, RegExp])[] = [
     }),
     /expected payment-declined/,
   ],
-  ['capture-race', 'voids a hold that is being captured', cancelsNothing, /expected refunded/],
+  [
+    'capture-race',
+    'voids an authorization that is being captured',
+    cancelsNothing,
+    /expected refunded/,
+  ],
   [
     'refund',
     'forgets refund keys',
@@ -224,7 +229,7 @@ describe('conformance of capabilities', () => {
     });
   }
 
-  it('a service whose capture says that the money is only held breaks capture', async () => {
+  it('a service whose capture says that the money is only authorized breaks capture', async () => {
     const holding = await startService('payment', (deps) =>
       createPaymentApp(deps, createDemoLedger(deps.pool), {}).addHook(
         'onSend',

@@ -15,11 +15,12 @@ const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const SLOW_REFUNDS = { paymentMethod: 'pm_refund_pending' };
 const FAILED = { status: 'failed' };
 const SUCCEEDED = { status: 'succeeded' };
-const payOutside = (amount: string) => new RegExp(`Pay \\${amount} now, outside the provider`);
+const payOutside = (amount: string) =>
+  new RegExp(`took on \\${amount} on .*, to pay outside the provider`);
 
 interface State {
   readonly arrange: () => Promise<unknown>;
-  /** The commands that `status` prints, without their arguments. */
+  /** The commands that `status` prints, without the order, the refund and the reason. */
   readonly offers: readonly string[];
   readonly shows?: RegExp;
   readonly follow: () => Promise<unknown>;
@@ -61,7 +62,10 @@ describe('an operator who follows the output of status', () => {
   }
 
   const commandsOn = (text: string): string[] => text.match(/(?<=npx order-saga ).*/g) ?? [];
-  const nameOf = (line: string): string => line.split(' ORD-')[0]!;
+  const nameOf = (line: string): string =>
+    line
+      .replace(/ ORD-\S+(?: REF-\S+)?| --why "…"| --operator/g, '')
+      .replace(/\b(?:REF-|re_)\S+/g, 'ID');
 
   /** Runs the printed command of that name, with a reason in place of the dots. @returns its output. */
   async function run(name: string, ...more: string[]): Promise<string> {
@@ -71,6 +75,19 @@ describe('an operator who follows the output of status', () => {
     const { exitCode, out, err } = await cli(...line.replace('"…"', 'advised').split(' '), ...more);
     assert.equal(exitCode, 0, out + err);
     return out;
+  }
+
+  /** Runs a printed command, and checks what it tells its operator. */
+  const runAndRead = (name: string, says: RegExp) => async () =>
+    assert.match(await run(name), says);
+
+  async function assertAgreed(): Promise<void> {
+    const explained = await cli('explain', orderId);
+    assert.equal(explained.exitCode, 0, explained.out);
+    const { createdAt, hasUnpaidResolve } = await order();
+    const { out } = await cli('audit', '--from', createdAt);
+    assert.match(out, /Orders: [1-9]/);
+    assert.ok(!out.includes(orderId) && !hasUnpaidResolve, out);
   }
 
   const fixAndRun = (name: string) => async () => {
@@ -102,9 +119,9 @@ describe('an operator who follows the output of status', () => {
   }
 
   /** The first retry finds the other refund, and is not sent. */
-  async function stickDuplicate(): Promise<void> {
+  async function stickDuplicate(amount = 1_000): Promise<void> {
     await stickRefund();
-    await atProvider('refunds', { amount: 1_000 });
+    await atProvider('refunds', { amount });
     await clearFaults(stack);
     await cli('ops', 'retry-refund', orderId, (await refunds())[0]!.refundId, '--why', 'fixed');
     await until(async () => /^Not sent/.test((await refunds())[0]?.steps[0]?.lastError ?? ''));
@@ -116,11 +133,30 @@ describe('an operator who follows the output of status', () => {
     await cli('ops', 'resolve', orderId, 'payment', '--why', 'in the dashboard');
   }
 
-  async function holdRefund(): Promise<void> {
+  async function holdRefund(...more: string[]): Promise<void> {
     await stickRefund();
     await clearFaults(stack);
     const { refundId } = (await refunds())[0]!;
-    await cli('ops', 'resolve-refund', orderId, refundId, '--why', 'in the dashboard');
+    await cli('ops', 'resolve-refund', orderId, refundId, '--why', 'in the dashboard', ...more);
+  }
+
+  async function holdBesideDashboard(amount: number): Promise<void> {
+    await holdRefund('--who', 'ada');
+    await atProvider('refunds', { amount });
+    await until(async () => (await refunds())[0]?.steps[0]?.hold?.amountDue === 1_000 - amount);
+  }
+
+  async function failRefund(): Promise<void> {
+    await placeUntil('confirmed');
+    await cli('refund', orderId, '--amount', '1000');
+    await atProvider('refund-result', FAILED);
+    await until(async () => (await refunds())[0]?.debt?.state === 'failed');
+  }
+
+  async function failAndRefundAtProvider(amount: number): Promise<void> {
+    await failRefund();
+    await atProvider('refunds', { amount });
+    await until(async () => (await refunds())[0]?.debt?.next.do === 'decide');
   }
 
   async function dispute(amount: number): Promise<void> {
@@ -162,24 +198,59 @@ describe('an operator who follows the output of status', () => {
     await untilNeeds('money-kept');
   }
 
-  const KEPT = ['refund', 'ops resolve'];
-  const STUCK = ['ops retry', 'ops resolve'];
-  const HELD_REFUND = ['ops resolve-refund', 'ops retry-refund'];
+  const [RETRY, RESOLVE] = ['ops retry payment', 'ops resolve payment'];
+  const outside = (amount: number) => `${RESOLVE} --paid-outside --amount ${amount}`;
+  const kept = (amount = 3_000) => [RESOLVE, outside(amount), 'refund'];
+  const STUCK = [RETRY, RESOLVE, outside(3_000)];
+  const HELD = [`${RETRY} --lift-hold`, outside(3_000)];
+
+  const RETRY_REFUND = 'ops retry-refund --step refund';
+  const LIFT = 'ops retry-refund --lift-hold';
+  const [RESOLVE_REFUND, WITHDRAW] = ['ops resolve-refund', 'ops withdraw-refund'];
+  const REPLACE = 'refund --replaces ID';
+  const both = (name: string) => `${name} --in-addition-to ID`;
+  const refundOutside = (amount: number) => `${RESOLVE_REFUND} --paid-outside --amount ${amount}`;
+  const stuckRefund = (amount = 1_000) => [
+    RETRY_REFUND,
+    RESOLVE_REFUND,
+    refundOutside(amount),
+    WITHDRAW,
+  ];
+  const failedRefund = (amount = 1_000) => [refundOutside(amount), REPLACE, WITHDRAW];
+  const HELD_REFUND = [LIFT, refundOutside(1_000), WITHDRAW];
+  const DUPLICATE = [both(RETRY_REFUND), RESOLVE_REFUND, both(RESOLVE_REFUND), WITHDRAW];
+  const PARTLY_PAID = [refundOutside(300), both(refundOutside(1_000)), WITHDRAW];
+  const [PAID_BY, OTHER_MONEY] = ['ops decide-refund --paid-by ID', both('ops decide-refund')];
+  const IN_QUESTION = [REPLACE, PAID_BY, OTHER_MONEY, WITHDRAW];
+
   const REFUNDED = { refunded: 3_000, says: /Refunded \$30.00/ };
+  const refundedOnly = (dollars: number) => ({
+    refunded: dollars * 100,
+    says: new RegExp(`Charged \\$30.00, refunded \\$${dollars}.00$`, 'm'),
+  });
 
   const STATES: Record<string, State> = {
     'a stuck refund of a compensation': {
       arrange: stickCompensation,
       offers: STUCK,
-      follow: () => run('ops retry'),
+      follow: () => run(RETRY),
       ...REFUNDED,
     },
     'the same, if it can never succeed': {
       arrange: stickCompensation,
       offers: STUCK,
-      follow: () => run('ops resolve'),
+      follow: runAndRead(outside(3_000), /^Pay \$30.00 now, outside the provider/m),
       refunded: 0,
       says: payOutside('$30.00'),
+    },
+    'the same, through the dashboard': {
+      arrange: stickCompensation,
+      offers: STUCK,
+      async follow() {
+        assert.match(await run(RESOLVE), /^Pay \$30.00 now, as a refund in the provider/m);
+        await atProvider('refunds', { amount: 3_000 });
+      },
+      ...REFUNDED,
     },
     'a stuck release': {
       async arrange() {
@@ -192,8 +263,8 @@ describe('an operator who follows the output of status', () => {
         await cli('cancel', orderId);
         await untilNeeds('compensation-stuck');
       },
-      offers: ['ops retry'],
-      follow: fixAndRun('ops retry'),
+      offers: ['ops retry inventory'],
+      follow: fixAndRun('ops retry inventory'),
       ...REFUNDED,
       stock: ['reserve', 'release'],
     },
@@ -202,10 +273,10 @@ describe('an operator who follows the output of status', () => {
         await placeUntil('needs_attention', { ...SOLD_OUT, ...SLOW_REFUNDS });
         await untilOrder(({ amountPending }) => amountPending);
       },
-      offers: ['ops retry'],
-      shows: /Do not pay it by other means while it is pending/,
+      offers: [RETRY, RESOLVE],
+      shows: /Pay nothing: the provider's refund is pending/,
       async follow() {
-        await run('ops retry');
+        await run(RETRY);
         await atProvider('refund-result', SUCCEEDED);
       },
       ...REFUNDED,
@@ -213,16 +284,16 @@ describe('an operator who follows the output of status', () => {
     'a compensation whose pending refund has failed': {
       arrange: failPendingCompensation,
       offers: STUCK,
-      shows: /failure code: expired_or_canceled_card[^]*after a failed refund/,
-      follow: () => run('ops resolve'),
+      shows: /a retry sends no second one[^]*failure code: expired_or_canceled_card/,
+      follow: () => run(outside(3_000)),
       refunded: 0,
       // The calls during the pending refund had no result.
-      says: /Check the provider first: .* of these \$30.00, and pay any rest/,
+      says: /Check the provider first: .* took on \$30.00/,
     },
     'a stuck refund': {
       arrange: stickRefund,
-      offers: ['ops retry-refund'],
-      follow: fixAndRun('ops retry-refund'),
+      offers: stuckRefund(),
+      follow: fixAndRun(RETRY_REFUND),
       refunded: 1_000,
       says: /Charged \$30.00, refunded \$10.00$/m,
     },
@@ -233,47 +304,157 @@ describe('an operator who follows the output of status', () => {
         await requestRefund({ amount: 3_000, restock: true });
         await untilNeeds('refund-stuck');
       },
-      offers: ['ops retry-refund'],
-      follow: fixAndRun('ops retry-refund'),
+      offers: ['ops retry-refund --step restock'],
+      follow: fixAndRun('ops retry-refund --step restock'),
       ...REFUNDED,
       stock: ['reserve', 'release'],
     },
-    'a confirmed order’s failed refund, for which the runbook has the command': {
-      async arrange() {
-        await placeUntil('confirmed');
-        await cli('refund', orderId, '--amount', '1000');
-        await atProvider('refund-result', FAILED);
-        await until(async () => (await refunds())[0]?.status === 'failed');
-      },
-      offers: [],
-      shows: /failure code: expired_or_canceled_card/,
+    'a stuck refund, through the dashboard': {
+      arrange: stickRefund,
+      offers: stuckRefund(),
       async follow() {
-        const { refundId } = (await refunds())[0]!;
-        await cli('ops', 'resolve-refund', orderId, refundId, '--paid-outside', '--why', 'advised');
+        assert.match(await run(RESOLVE_REFUND), /^Pay \$10.00 now, as a refund in the provider/m);
+        await atProvider('refunds', { amount: 1_000 });
       },
+      ...refundedOnly(10),
+    },
+    'a stuck refund that is not owed': {
+      arrange: stickRefund,
+      offers: stuckRefund(),
+      follow: runAndRead(WITHDRAW, /is stored\.\nPay nothing: an operator has withdrawn it\.\n$/),
+      refunded: 0,
+      says: /withdraw \(\$10.00\) at \S+ by ops: advised\n +Pay nothing/,
+    },
+    'a stuck refund beside a later one': {
+      async arrange() {
+        await stickRefund();
+        await clearFaults(stack);
+        await cli('refund', orderId, '--amount', '500');
+      },
+      offers: stuckRefund(),
+      shows: /Check first whether the later refund (REF-\w+)[^]*fixed, unless \1 is this money: /,
+      async follow() {
+        const all = await cli('ops', 'retry-refund', '--all', '--why', 'fixed');
+        assert.match(all.out, new RegExp(`^${orderId} \\S+ skipped. Check first`, 'm'));
+        assert.match(await run(RETRY_REFUND), /also gets the later REF-/);
+      },
+      ...refundedOnly(15),
+    },
+    'a stuck refund that no longer fits': {
+      arrange: () => stickDuplicate(2_500),
+      offers: DUPLICATE.slice(1),
+      shows: /It cannot be sent in addition/,
+      async follow() {
+        assert.match(await run(both(RESOLVE_REFUND)), /^Pay \$5.00 now/m);
+        await atProvider('refunds', { amount: 500 });
+      },
+      ...REFUNDED,
+    },
+    'a failed refund, paid by other means': {
+      arrange: failRefund,
+      offers: failedRefund(),
+      shows: /failure code: expired_or_canceled_card[^]*Replace it with a new refund of \$10.00/,
+      follow: runAndRead(refundOutside(1_000), /^Pay \$10.00 now, outside the provider/m),
       refunded: 0,
       says: payOutside('$10.00'),
     },
+    'a failed refund, by replacing it': {
+      arrange: failRefund,
+      offers: failedRefund(),
+      follow: runAndRead(REPLACE, /amount +\$10.00\n +replaces +REF-/),
+      refunded: 1_000,
+      says: /other refunds cover it[^]*replaces REF-/,
+    },
+    'a failed refund that is not owed': {
+      arrange: failRefund,
+      offers: failedRefund(),
+      follow: runAndRead(WITHDRAW, /Pay nothing: an operator has withdrawn it/),
+      refunded: 0,
+      says: /withdraw \(\$10.00\) at/,
+    },
+    'a failed refund from the dashboard': {
+      async arrange() {
+        await placeUntil('confirmed');
+        await atProvider('refunds', { amount: 1_000 });
+        await untilOrder(({ amountRefunded }) => amountRefunded);
+        await atProvider('refund-result', FAILED);
+        await untilOrder(({ debts }) => debts);
+      },
+      offers: failedRefund(),
+      shows: /made at the provider: re_[^]*Replace it with a new refund of \$10.00/,
+      follow: () => run(REPLACE),
+      ...refundedOnly(10),
+    },
+    'a failed refund that a later one has paid in part': {
+      arrange: () => failAndRefundAtProvider(600),
+      offers: IN_QUESTION,
+      shows: /Decide whether re_\w+ paid the \$10.00[^]*Only if it is still owed: /,
+      async follow() {
+        assert.match(await run(PAID_BY), /Replace it with a new refund of \$4.00/);
+        await assertAgreed();
+        assert.match(await run(refundOutside(400)), /^Pay \$4.00 now, outside the provider/m);
+      },
+      refunded: 600,
+      says: /decide \(\$6.00 paid by re_\w+\) at \S+ by ops: advised\n +ops took on \$4.00/,
+    },
+    'a failed refund beside a later one that is other money': {
+      arrange: () => failAndRefundAtProvider(1_500),
+      offers: IN_QUESTION,
+      async follow() {
+        assert.match(await run(OTHER_MONEY), /Replace it with a new refund of \$10.00/);
+        await run(REPLACE);
+      },
+      refunded: 2_500,
+      says: /decide \(in addition to re_\w+\) at/,
+    },
     'a possible duplicate, if the customer is owed both': {
       arrange: stickDuplicate,
-      offers: ['ops retry-refund'],
-      shows: /Only if the customer is owed both: npx .* --in-addition-to re_/,
-      follow: fixAndRun('ops retry-refund'),
-      refunded: 2_000,
-      says: /Charged \$30.00, refunded \$20.00$/m,
+      offers: DUPLICATE,
+      shows: /Only if the customer is owed both, \$20.00 in all: npx .* --in-addition-to re_/,
+      follow: runAndRead(both(RETRY_REFUND), /: \$20.00 in all/),
+      ...refundedOnly(20),
+    },
+    'a possible duplicate, if it is the same money': {
+      arrange: stickDuplicate,
+      offers: DUPLICATE,
+      follow: runAndRead(RESOLVE_REFUND, /^Pay nothing: the provider has refunded it/m),
+      ...refundedOnly(10),
+    },
+    'a stuck refund of which the dashboard has paid a part': {
+      arrange: () => stickDuplicate(700),
+      offers: [...DUPLICATE.slice(0, -1), ...PARTLY_PAID],
+      follow: runAndRead(refundOutside(300), /^Pay \$3.00 now, outside the provider/m),
+      refunded: 700,
+      says: payOutside('$3.00'),
+    },
+    'the same, if that is other money': {
+      arrange: () => stickDuplicate(700),
+      offers: [...DUPLICATE.slice(0, -1), ...PARTLY_PAID],
+      follow: runAndRead(both(refundOutside(1_000)), /^Pay \$10.00 now, outside the provider/m),
+      refunded: 700,
+      says: payOutside('$10.00'),
     },
     'money that is kept after a failed refund': {
       arrange: keepAfterFailure,
-      offers: KEPT,
+      offers: kept(),
       follow: () => run('refund'),
       ...REFUNDED,
     },
     'the same, paid by other means': {
       arrange: keepAfterFailure,
-      offers: KEPT,
-      follow: () => run('ops resolve'),
+      offers: kept(),
+      follow: () => run(outside(3_000)),
       refunded: 0,
       says: payOutside('$30.00'),
+    },
+    'the same, paid through the dashboard': {
+      arrange: keepAfterFailure,
+      offers: kept(),
+      async follow() {
+        assert.match(await run(RESOLVE), /^Pay \$30.00 now, as a refund in the provider/m);
+        await atProvider('refunds', { amount: 3_000 });
+      },
+      ...REFUNDED,
     },
     'kept money whose refund is stuck': {
       async arrange() {
@@ -282,9 +463,9 @@ describe('an operator who follows the output of status', () => {
         await run('refund', '--wait', '0');
         await untilNeeds('refund-stuck');
       },
-      offers: ['ops retry-refund'],
+      offers: stuckRefund(3_000),
       shows: /last error of refund: .* 400[^]*refund of \$30.00 stuck/,
-      follow: fixAndRun('ops retry-refund'),
+      follow: fixAndRun(RETRY_REFUND),
       ...REFUNDED,
     },
     'kept money whose refund has failed too': {
@@ -294,53 +475,53 @@ describe('an operator who follows the output of status', () => {
         await atProvider('refund-result', { ...FAILED, failureCode: 'lost_or_stolen_card' });
         await untilNeeds('money-kept');
       },
-      offers: ['ops resolve'],
-      shows: /failure code: lost_or_stolen_card[^]*has failed too/,
-      follow: () => run('ops resolve'),
+      offers: kept(),
+      shows: /a new refund cannot return it[^]*failure code: lost_or_stolen_card/,
+      follow: () => run(outside(3_000)),
       refunded: 0,
       says: payOutside('$30.00'),
     },
     'money that is kept after a late payment': {
       arrange: keepLatePayment,
-      offers: KEPT,
+      offers: kept(),
       follow: () => run('refund'),
       ...REFUNDED,
     },
     'money that is kept after a won dispute, paid by other means': {
       arrange: () => keepAfterWin(3_000),
-      offers: KEPT,
-      follow: () => run('ops resolve'),
+      offers: kept(),
+      follow: () => run(outside(3_000)),
       refunded: 0,
-      says: /Pay the rest of \$30.00 outside the provider/,
+      says: payOutside('$30.00'),
     },
     'money that is kept after a won dispute of a part': {
       arrange: () => keepAfterWin(500),
-      offers: KEPT,
+      offers: kept(500),
       follow: () => run('refund'),
       refunded: 500,
       says: payOutside('$25.00'),
     },
     'a dispute of the whole charge, which is then won': {
       arrange: () => dispute(3_000),
-      offers: ['ops retry'],
-      shows: /Do not return that amount again/,
+      offers: [RETRY, RESOLVE],
+      shows: /Do not return that amount again[^]*To stop the call: /,
       async follow() {
         await atProvider('dispute', { status: 'won' });
-        await run('ops retry');
+        await run(RETRY);
       },
       ...REFUNDED,
     },
     'a dispute of a part': {
       arrange: () => dispute(500),
-      offers: STUCK,
-      shows: /leaves \$25.00 owed/,
-      follow: () => run('ops resolve'),
+      offers: [RETRY, RESOLVE, outside(2_500)],
+      shows: /pay the \$25.00 that is left/,
+      follow: () => run(outside(2_500)),
       refunded: 0,
       says: payOutside('$25.00'),
     },
     'a held compensation, by a refund at the provider': {
       arrange: holdCompensation,
-      offers: STUCK,
+      offers: HELD,
       shows: /Pay \$30.00 now, as a refund in the provider's dashboard/,
       follow: () => atProvider('refunds', { amount: 3_000 }),
       refunded: 3_000,
@@ -348,14 +529,15 @@ describe('an operator who follows the output of status', () => {
     },
     'a held compensation, by lifting its hold': {
       arrange: holdCompensation,
-      offers: STUCK,
-      follow: () => run('ops retry'),
-      ...REFUNDED,
+      offers: HELD,
+      follow: () => run(`${RETRY} --lift-hold`),
+      refunded: 3_000,
+      says: /hold at \S+ by ops: in the dashboard\n +lift at \S+ by ops: advised[^]*Refunded \$30.00/,
     },
     'a held compensation, paid by other means': {
       arrange: holdCompensation,
-      offers: STUCK,
-      follow: () => run('ops resolve'),
+      offers: HELD,
+      follow: () => run(outside(3_000)),
       refunded: 0,
       says: payOutside('$30.00'),
     },
@@ -363,28 +545,45 @@ describe('an operator who follows the output of status', () => {
       arrange: holdRefund,
       offers: HELD_REFUND,
       shows: /Pay \$10.00 now, as a refund in the provider's dashboard/,
-      follow: () => run('ops retry-refund'),
+      follow: () => run(LIFT),
       refunded: 1_000,
-      says: /Charged \$30.00, refunded \$10.00$/m,
+      says: /in the dashboard\n +lift at \S+ by ops: advised[^]*refunded \$10.00$/m,
     },
     'a held refund, paid by other means': {
       arrange: holdRefund,
       offers: HELD_REFUND,
-      follow: () => run('ops resolve-refund'),
+      follow: () => run(refundOutside(1_000)),
       refunded: 0,
       says: payOutside('$10.00'),
     },
+    'a held refund that is not owed': {
+      arrange: holdRefund,
+      offers: HELD_REFUND,
+      shows: /held by a resolve at \S+ by ops: in the dashboard/,
+      follow: () => run(WITHDRAW),
+      refunded: 0,
+      says: /Pay nothing: an operator has withdrawn it/,
+    },
     'a held refund beside a smaller one from the dashboard, if the customer is owed both': {
+      arrange: () => holdBesideDashboard(700),
+      offers: [both(LIFT), ...PARTLY_PAID],
+      shows: /Pay \$3.00 now[^]*owed both, \$17.00 in all: .*--lift-hold --in-addition-to re_/,
+      follow: () => run(both(LIFT)),
+      ...refundedOnly(17),
+    },
+    'a hold that a pending refund pays': {
       async arrange() {
         await holdRefund();
-        await atProvider('refunds', { amount: 400 });
-        await until(async () => (await refunds())[0]?.steps[0]?.hold?.amountDue === 600);
+        await atProvider('refunds', { amount: 1_000, pendingReason: 'processing' });
+        await until(async () => (await refunds())[0]?.steps[0]?.hold?.amountDue === 0);
       },
-      offers: HELD_REFUND,
-      shows: /Pay \$6.00 now[^]*--lift-hold --in-addition-to re_/,
-      follow: () => run('ops retry-refund'),
-      refunded: 1_400,
-      says: /Charged \$30.00, refunded \$14.00$/m,
+      offers: [both(LIFT), WITHDRAW],
+      shows: /Pay nothing: the provider's refund is pending[^]*refund of \$10.00 pending/,
+      async follow() {
+        await assertAgreed();
+        await atProvider('refund-result', SUCCEEDED);
+      },
+      ...refundedOnly(10),
     },
   };
 
@@ -394,6 +593,8 @@ describe('an operator who follows the output of status', () => {
       const before = await screen();
       assert.deepEqual(commandsOn(before).map(nameOf), state.offers, before);
       if (state.shows) assert.match(before, state.shows);
+      const sentences = before.match(/[A-Z][^.\n]{30,}\.(?=\s)/g) ?? [];
+      assert.deepEqual(sentences, [...new Set(sentences)]);
 
       await state.follow();
 
@@ -410,10 +611,64 @@ describe('an operator who follows the output of status', () => {
         state.refunded,
       );
       if (state.stock) assert.deepEqual(await stack.inventory.kinds(orderId), state.stock);
-      const { createdAt, hasUnpaidResolve } = await order();
-      const { out } = await cli('audit', '--from', createdAt);
-      assert.match(out, /Orders: [1-9]/);
-      assert.ok(!out.includes(orderId) && !hasUnpaidResolve, out);
+      await assertAgreed();
     });
   }
+
+  it('sees that a customer may be paid twice, until an operator acknowledges it', async () => {
+    await stickRefund();
+    await run(refundOutside(1_000));
+    await clearFaults(stack);
+    await atProvider('refunds', { amount: 3_000 });
+    await untilNeeds('overpaid');
+
+    for (const name of ['status', 'list-refunds', 'explain']) {
+      const { out, err } = await cli(name, orderId);
+      assert.equal(out.match(/The customer may have \$10.00 too much/g)?.length, 1, out);
+      assert.deepEqual(commandsOn(err).map(nameOf), ['ops acknowledge']);
+    }
+    assert.match(await run('ops acknowledge'), /is acknowledged/);
+
+    const after = await screen();
+    assert.match(after, /acknowledge at \S+ by ops: advised/);
+    assert.doesNotMatch(after, /too much|npx/);
+    const again = await cli('ops', 'acknowledge', orderId, '--why', 'again');
+    assert.match(again.err, /409 order-not-overpaid/);
+  });
+
+  it('must name what is due, and lift a colleague’s hold', async () => {
+    await holdBesideDashboard(700);
+    const { refundId } = (await refunds())[0]!;
+    const asBen = (name: string, ...more: string[]) =>
+      cli('ops', name, orderId, refundId, '--why', 'mine', '--who', 'ben', ...more);
+
+    const [withdrawn, tooMuch] = [
+      await asBen('withdraw-refund'),
+      await asBen('resolve-refund', '--paid-outside', '--lift-hold', '--amount', '1000'),
+    ];
+    const lifted = await asBen('withdraw-refund', '--lift-hold');
+
+    assert.deepEqual([withdrawn.exitCode, tooMuch.exitCode, lifted.exitCode], [3, 3, 0]);
+    assert.match(withdrawn.err, /Ask them first/);
+    assert.match(tooMuch.err, /\$3.00 of \$10.00 is due/);
+    assert.match(await screen(), /by ada .*\n +lift at \S+ by ben [^]*withdraw \(\$10.00\)/);
+    await assertAgreed();
+  });
+
+  it('is told to replace a refund that has failed, but not one that is withdrawn', async () => {
+    await placeUntil('confirmed');
+    const refund = () => cli('refund', orderId, '--amount', '1000', '--key', orderId);
+    await refund();
+    await atProvider('refund-result', FAILED);
+    await untilOrder(({ debts }) => debts);
+
+    const failed = await refund();
+    await run(WITHDRAW);
+    const withdrawn = await refund();
+
+    assert.deepEqual([failed.exitCode, withdrawn.exitCode], [1, 1]);
+    assert.match(failed.err, /use a new key and --replaces REF-/);
+    assert.match(withdrawn.out, /by ops: advised\n +Pay nothing: an operator has withdrawn it/);
+    assert.doesNotMatch(withdrawn.err, /again|--replaces/);
+  });
 });
