@@ -425,18 +425,22 @@ describe('an order’s account in the console', () => {
   describe('an overpayment', () => {
     it('tells nobody to pay, is listed, and is cleared by an acknowledgement', async () => {
       await place({ amount: 3000 });
-      const refundId = await heldRefund(3000);
+      await heldRefund(3000);
       await atProvider('refunds', { amount: 1500 });
-      await operate(`refunds/${refundId}/resolve`, { paidOutside: true, amount: 1500 });
-      await atProvider('refunds', { amount: 1500 });
-      await open('attention');
-      await sees(tab.main(), 'may have paid a customer twice');
-      await sees(rows(), orderId.slice(-8), 'May be paid twice');
       await open();
+      await tab.button('Pay outside').click();
+      await confirm('Take on $15.00');
+      await sees(result(), 'Pay $15.00 now');
+
+      await atProvider('refunds', { amount: 1500 });
 
       await sees(tab.page.locator('.stuck'), 'may be paid twice', 'may have $15.00 too much');
       assert.doesNotMatch(await tab.main().innerText(), /Pay \$/);
       await takeScreenshot(tab.page, 'overpaid');
+      await open('attention');
+      await sees(tab.main(), 'may have paid a customer twice');
+      await sees(rows(), orderId.slice(-8), 'May be paid twice');
+      await open();
       await tab.button('Acknowledge').click();
       await sees(dialog(), '$15.00 too much', 'changes no amount');
       await checkPage(tab.page, 'acknowledge');

@@ -4,6 +4,7 @@ import { BEFORE_RESOLVE } from '../../client/advice.ts';
 import { resolverInstructionOf } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import type { OrderDocument } from '../documents.ts';
 import { CallDialog, HoldWarning, liftField, shownCall } from './call-dialog.tsx';
 import type { CallDialogProps } from './call-dialog.tsx';
 import { currentOf, lastResolveOf, refundWords } from './calls.ts';
@@ -37,8 +38,12 @@ export function ResolveDialog(props: CallDialogProps) {
     const isTakenOver =
       !paidOutside &&
       (resolve?.paidOutside || liftsOf(call, now.order).length > liftsOf(call, order).length);
+    // Money that has come since may make this payment too much, also once someone has acknowledged that.
+    const isOverpaid = overpaymentCount(now.order) > overpaymentCount(order);
     const isResolved = ['open', 'held', 'closed'].includes(current.debt.state);
-    return isResolved && !isTakenOver ? resolverInstructionOf(current.debt, order.currency) : '';
+    return isResolved && !isTakenOver && !isOverpaid
+      ? resolverInstructionOf(current.debt, order.currency)
+      : '';
   };
 
   return (
@@ -80,6 +85,9 @@ export function ResolveDialog(props: CallDialogProps) {
     </CallDialog>
   );
 }
+
+const overpaymentCount = ({ overpaid = [], moneyActions = [] }: OrderDocument): number =>
+  overpaid.length + moneyActions.flatMap(({ causes = [] }) => causes).length;
 
 /** The refunds that lower what is due. One that stops the call does not if another hold has taken all of it. */
 function countedIn({ paidBy, stop, amountDue = 0 }: Debt): string[] {

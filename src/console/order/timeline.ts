@@ -140,17 +140,16 @@ function ofDispute({ dispute, disputeHistory = [], currency }: OrderDocument): E
   }));
 }
 
-function ofStep(name: string, step: StepDocument, warning?: string): Entry[] {
+function ofStep(name: string, step: StepDocument): Entry[] {
   const { state, waitingSince, startedAt, endedAt, attempts = 1 } = step;
   const [result, tone] = resultOf(state, step.lastError) ?? [];
   if (result === undefined || tone === undefined) return [];
-  const facts = { Warning: warning };
   const details = {
     Attempts: attempts > 1 ? attempts : undefined,
     'Last error': step.lastError,
     Key: step.key,
   };
-  const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, facts, details };
+  const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, details };
   if (waitingSince === undefined) return [end];
   const whom = WAITS_FOR[step.name];
   const title = whom ? `${name} waiting for ${whom}` : `Waiting for ${shopNameOf(step.name)}`;
@@ -212,12 +211,7 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
     if (step.state === 'refused') return withActions(what, step, [], false);
     // The stored steps do not show a call that is in flight.
     const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
-    const entries = ofStep(
-      what,
-      isInFlight ? { ...step, state: 'running' } : step,
-      // Any other warning has a notice above the timeline.
-      step.name === 'refund' && step.state === 'done' ? refund.warning : undefined,
-    );
+    const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
     return withActions(what, step, entries, step.state === 'stuck');
   });
   return [request, ...ofSteps, ...(hasFailed ? [failure] : [])];
