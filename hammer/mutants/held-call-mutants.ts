@@ -20,9 +20,10 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: guard('against a duplicate'),
     edits: [
       {
-        file: FACTS,
+        file: 'src/domain/account/free-money.ts',
         find: '? dashboardRefundsFor(own, record).filter(isLive)',
-        replace: '? dashboardRefundsLike(own, record).filter(isLive)',
+        replace:
+          '? dashboardRefundsFor(own, record).filter((one) => isLive(one) && one.amount === own.amount)',
       },
     ],
   },
@@ -92,7 +93,9 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     name: 'a resolve that takes effect unpaid',
     mistake: 'an operator pays at once',
     tests: stack('stays pending and says what to pay'),
-    edits: [{ file: REVIEW, find: "read === 'fresh' && due.isPaid", replace: "read === 'fresh'" }],
+    edits: [
+      { file: REVIEW, find: "read !== 'failed' && due.isPaid", replace: "read !== 'failed'" },
+    ],
   },
   {
     name: 'an amount to pay during a call',

@@ -1,3 +1,4 @@
+import { ACCOUNT_MUTANTS } from './account-mutants.ts';
 import { ADAPTER_MUTANTS } from './adapter-mutants.ts';
 import { DECISION_MUTANTS } from './decision-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -14,6 +15,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REFUND_MUTANTS,
   ...OPERATOR_MUTANTS,
   ...HELD_CALL_MUTANTS,
+  ...ACCOUNT_MUTANTS,
   ...OUTDATED_RUN_MUTANTS,
   ...RECORD_MUTANTS,
   ...DECISION_MUTANTS,

@@ -48,7 +48,13 @@ export const REFUND_MUTANTS: readonly TestMutant[] = [
     name: 'a refund of an unconfirmed order',
     mistake: 'an order that is not cancelled has been paid',
     tests: GUARDS,
-    edits: [{ file: RULES, find: "status !== 'confirmed'", replace: "status === 'cancelled'" }],
+    edits: [
+      {
+        file: RULES,
+        find: "status !== 'confirmed' && amountKept",
+        replace: "status === 'cancelled' && amountKept",
+      },
+    ],
   },
   {
     name: 'a return without a cap',

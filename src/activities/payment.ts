@@ -20,7 +20,7 @@ const pathOf = (chargeKey: string): string => `/charges/${encodeURIComponent(cha
  */
 export function paymentActivities(payment: Service, hasPending: boolean) {
   return {
-    /** Charges once, however often it is called with the key. With manual capture it only places a hold. */
+    /** Charges once, however often it is called with the key. With manual capture it only authorizes. */
     chargePayment(charge: Charge, attempt: StepAttempt) {
       const { key, orderId, amountMinor: amount, currency, paymentMethod } = charge;
       const { paymentCustomer, returnUrl, description } = charge;
@@ -38,7 +38,7 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
       });
     },
 
-    /** Takes the money of a hold. */
+    /** Takes the money of an authorization. */
     capturePayment: ({ key, orderId, chargeKey }: ChargeRef, attempt: StepAttempt) =>
       postStep(payment, attempt, {
         path: `${pathOf(chargeKey)}/capture`,

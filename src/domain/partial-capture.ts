@@ -1,4 +1,4 @@
-/** Staff can capture a part of a hold at the provider. The payment service then fails each call and each read. */
+/** Staff can capture a part of an authorization at the provider. The payment service then fails each call and each read. */
 import { formatMoney } from './money.ts';
 
 /** What such a failure may report. */

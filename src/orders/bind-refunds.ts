@@ -46,7 +46,7 @@ export function bindRefunds(
     // Its key never expires, so a refund whose record is lost gets its response from its row.
     keepsKeys: false,
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),
-    response: (outcome, { input }) => refundResponseOf(outcome, input),
+    response: (outcome, { input }, steps) => refundResponseOf(outcome, input, steps),
     pending: ({ input }) => pendingRefundResponse(input),
     describe: (refund) => ({
       staticSummary: `${refund.orderId}: ${refundInWords(refund)}`,

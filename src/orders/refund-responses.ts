@@ -2,6 +2,8 @@ import type { Refund, RefundStatus } from '../domain/refund.ts';
 import type { ProblemType } from '../platform/http/problem.ts';
 import type { SagaOutcome } from '../saga/model/index.ts';
 import type { StoredResponse } from '../saga/postgres/index.ts';
+import type { ReportedStep } from './steps.ts';
+import { isWithdrawn } from './store/refund-rows.ts';
 
 /** Stored responses contain these texts, so they never change. */
 export const REFUND_FAILED: ProblemType = {
@@ -11,6 +13,9 @@ export const REFUND_FAILED: ProblemType = {
   detail:
     'The payment provider rejected the refund, and the amount can be refunded again. Read the refund for its failureCode. To try again, use a new key.',
 };
+
+const WITHDRAWN_DETAIL =
+  'An operator has withdrawn the refund, because it is not owed. Do not request it again.';
 
 const locationOf = ({ orderId, refundId }: Refund): string =>
   `/orders/${orderId}/refunds/${refundId}`;
@@ -29,7 +34,11 @@ export function pendingRefundResponse(refund: Refund) {
   };
 }
 
-export function refundResponseOf(outcome: SagaOutcome, refund: Refund): StoredResponse {
+export function refundResponseOf(
+  outcome: SagaOutcome,
+  refund: Refund,
+  steps: readonly ReportedStep[] = [],
+): StoredResponse {
   const location = locationOf(refund);
   if (outcome.status === 'confirmed') {
     return {
@@ -38,7 +47,8 @@ export function refundResponseOf(outcome: SagaOutcome, refund: Refund): StoredRe
       body: JSON.stringify(bodyOf(refund, 'succeeded')),
     };
   }
-  const { slug, status, title, detail } = REFUND_FAILED;
+  const { slug, status, title } = REFUND_FAILED;
+  const detail = steps.some(isWithdrawn) ? WITHDRAWN_DETAIL : REFUND_FAILED.detail;
   const { refundId, orderId } = refund;
   return {
     status,

@@ -83,7 +83,7 @@ const PROBLEMS = {
 } satisfies Readonly<Record<string, OutcomeProblem>>;
 
 /** This text is used from response version 2. With manual capture, the items are reserved before any money is taken. */
-const OUT_OF_STOCK_WITH_HOLD: OutcomeProblem = {
+const OUT_OF_STOCK_AUTHORIZED: OutcomeProblem = {
   ...PROBLEMS['out-of-stock'],
   detail:
     'The items could not be reserved. The hold on the payment was released, and nothing was charged. To order something else, use a new key.',
@@ -167,10 +167,10 @@ export function responseOf(
       body: JSON.stringify({ orderId, sagaId: workflowId, status: 'confirmed' }),
     };
   }
-  const wasHeld =
+  const wasAuthorized =
     outcome.reason === 'out-of-stock' && capture === 'manual' && responseVersion === 2;
-  const { slug, status, title, detail, final } = wasHeld
-    ? OUT_OF_STOCK_WITH_HOLD
+  const { slug, status, title, detail, final } = wasAuthorized
+    ? OUT_OF_STOCK_AUTHORIZED
     : problemOf(outcome.reason);
   const problem = { type: `/problems/${slug}`, title, status, detail };
   const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);

@@ -15,7 +15,7 @@ import type { Saga, TypedSaga } from '../saga/workflow/index.ts';
 
 const amountOf = ({ amountMinor, currency }: Order): string => formatMoney(amountMinor, currency);
 
-const labelsOfHold = (steps: readonly StepRecord[]): StepLabels => ({
+const labelsOfAuthorization = (steps: readonly StepRecord[]): StepLabels => ({
   run: 'Authorize',
   compensate: isOnlyAuthorized(steps) ? 'Release hold' : 'Release hold or refund',
 });
@@ -42,7 +42,8 @@ export const orderSaga = defineSaga<Order, Activities>()({
       wait: { pollSeconds: 60 },
       details: ['paymentId', 'declineCode', 'outcome'],
       labels: { run: 'Charge', compensate: 'Refund' },
-      labelsFor: ({ capture }, steps) => (capture === 'manual' ? labelsOfHold(steps) : undefined),
+      labelsFor: ({ capture }, steps) =>
+        capture === 'manual' ? labelsOfAuthorization(steps) : undefined,
       subject: amountOf,
     },
     inventory: {

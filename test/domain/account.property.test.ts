@@ -116,7 +116,7 @@ const MISCHIEF: Readonly<Record<string, Event>> = {
       decide: () => answer(story, debt),
       withdraw: () =>
         state === 'failed'
-          ? story.act({ action, refundId: refundId! })
+          ? story.act({ action: 'withdraw', refundId: refundId! })
           : story.withdrawCall(nthOf(refundId!)),
     };
     acts[action]();

@@ -147,7 +147,7 @@ describe('an order whose money changes at Stripe', () => {
       stripe.deny('refund');
       const { json } = await resolve(`${id}/undo`, 'payment');
 
-      assert.match(String(json['warning']), /could not be read/);
+      assert.match(String(json['warning']), /^Check the provider first: .* and for a dispute/);
       await untilOrder(
         id,
         ({ status, steps }) =>

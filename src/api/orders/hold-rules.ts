@@ -96,10 +96,10 @@ function outsidePlacement(
   const lifts = requireTakeover(request, hold);
   // The operator of a hold has been told what is due, and so has that of a compensation by the provider's balance.
   const isTold = (hold !== undefined && !lifts && !hold.withdraws) || debt.refundId === undefined;
-  amountPaidOutside(order, debt, { due, amount, isTold, isStale });
+  const ofRefund = debt.refundId === undefined ? undefined : due;
+  amountPaidOutside(order, debt, { due: ofRefund, amount, isTold, isStale });
   const named = namedField(hold, inAdditionTo);
-  const paid = debt.refundId === undefined ? undefined : due;
-  const terms = termsWith(termsFor(order.payment, isStale, true), paid, named.inAdditionTo);
+  const terms = termsWith(termsFor(order.payment, isStale, true), ofRefund, named.inAdditionTo);
   return { add: { ...request.by, ...named, terms }, lifts };
 }
 

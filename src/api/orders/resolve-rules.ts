@@ -12,15 +12,16 @@ export const NO_MONEY = 'This step returns no money.';
 const CHARGE_UNKNOWN =
   "The payment could not be read, so it is unknown what the provider has charged. Look it up in the provider's dashboard, refund any charge there, and resolve it as returned through the provider.";
 
-export const outsideRefused = ({ id: orderId }: OrderRow, reason: string): Problem =>
+/** The detail's first sentence is for programs, and the reason for people. @param unless what the body lacks. */
+export const outsideRefused = ({ id: orderId }: OrderRow, reason: string, unless = ''): Problem =>
   new Problem(API_PROBLEMS['paid-outside-refused'], {
-    detail: `body/paidOutside is refused, and nothing was stored. ${reason}`,
+    detail: `body/paidOutside is refused${unless}, and nothing was stored. ${reason}`,
     fields: { orderId },
   });
 
 export interface Outside {
-  /** What is due of a stuck refund, if the resolve names refunds that are other money. */
-  readonly due?: Due;
+  /** What this resolve leaves due of a stuck refund. It may name refunds that are other money. */
+  readonly due?: Due | undefined;
   /** What the operator means to pay. */
   readonly amount?: number | undefined;
   /** Whether the operator is known to have seen what is due. */
@@ -35,8 +36,7 @@ export interface Outside {
  * @throws Problem if nothing may be paid, or another amount.
  */
 export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside): number {
-  const { amount, isTold } = outside;
-  const due = debt.refundId === undefined ? undefined : outside.due;
+  const { due, amount, isTold } = outside;
   const ofResolve = due && !due.isPending && debt.left > 0 ? due.amount : 0;
   const amountDue = due ? ofResolve : (debt.amountDue ?? 0);
   if (amountDue === 0) throw outsideRefused(order, whyNothingIsDue(order, debt, outside));
@@ -47,7 +47,8 @@ export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside)
   const counted = parts.length > 0 ? `, if ${parts.join(', ')} is this refund’s money` : '';
   throw outsideRefused(
     order,
-    `${money(amountDue)} of ${money(debt.amount)} is due${counted}. To pay that, confirm the amount ${amountDue}.`,
+    `${money(amountDue)} of ${money(debt.amount)} is due${counted}.`,
+    ` without the amount ${amountDue}`,
   );
 }
 

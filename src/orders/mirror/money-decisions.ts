@@ -87,7 +87,7 @@ export function createMoneyDecisions(
         );
         return undefined;
       });
-      // What holds have due may have changed.
+      // A decision can change what is due of a held refund.
       if (known.payment) await mirror.store.requestRead(known.id);
     },
   };

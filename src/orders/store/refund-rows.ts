@@ -148,7 +148,7 @@ export const withdrawnResult = (isInDoubt: boolean): Partial<StepRecord> => ({
   details: { failureCode: WITHDRAWN, ...(isInDoubt && { outcomeUnknown: true }) },
 });
 
-const isWithdrawn = (step: StepRecord | undefined): boolean =>
+export const isWithdrawn = (step: Pick<StepRecord, 'state' | 'details'> | undefined): boolean =>
   step?.state === 'refused' && step.details?.['failureCode'] === WITHDRAWN;
 
 export const isWithdrawnInDoubt = (step: StepRecord | undefined): boolean =>

@@ -12,7 +12,7 @@ const SUCCESSES: readonly string[] = [
 ];
 
 /** After a capture, a refund or a return, these say that nothing has moved. */
-const HELD: readonly string[] = ['authorized', 'authorised', 'held', 'requires_capture'];
+const AUTHORIZED: readonly string[] = ['authorized', 'authorised', 'held', 'requires_capture'];
 
 /** These are a success only of a refund or a return. After a charge or a reservation, they say that it is gone. */
 const GIVEN_BACK: readonly string[] = [
@@ -34,7 +34,7 @@ function isSuccess(value: unknown, { path }: Pick<ForwardCall, 'path'>): boolean
   // Go sends "" for a field that is not set.
   if (word === '' || SUCCESSES.includes(word)) return true;
   if (path.endsWith('/refunds') || path.endsWith('/returns')) return GIVEN_BACK.includes(word);
-  return HELD.includes(word) && !path.endsWith('/capture');
+  return AUTHORIZED.includes(word) && !path.endsWith('/capture');
 }
 
 /**

@@ -112,7 +112,7 @@ export const PAYMENT_CAPABILITIES = ['pending', 'capture', 'refunds', 'changes']
 
 export type PaymentCapability = (typeof PAYMENT_CAPABILITIES)[number];
 
-/** A bank debit is out of scope, and a card's hold lasts about a week. */
+/** A bank debit is out of scope, and a card's authorization lasts about a week. */
 const WEEK_SECONDS = 604_800;
 
 const paymentCapabilities = {

@@ -179,7 +179,7 @@ const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => 
   settle: `
     insert into ${calls} as c (saga, tenant, saga_id, step, is_in_doubt, result) values ($1, $2, $3, $4, true, $5)
     on conflict ${KEY} do update set result = excluded.result
-    where not c.is_blocked and c.result is null and not exists (select from jsonb_each(c.leases) where ${IS_LIVE})`,
+    where c.result is null and c.is_blocked is false and not exists (select from jsonb_each(c.leases) where ${IS_LIVE})`,
 
   /** A restore may have lost the lease, and with it what was known of other attempts. */
   releaseLease: `

@@ -100,7 +100,7 @@ interface Effect {
 
 /** Each method is safe to repeat and to run concurrently. A rejection is thrown as a `Problem`. */
 export interface Payments {
-  /** Charges the payment, or with `manual` only places a hold. A repeat reports the current state. */
+  /** Charges the payment, or with `manual` only authorizes. A repeat reports the current state. */
   charge(
     key: string,
     request: ChargeRequest,

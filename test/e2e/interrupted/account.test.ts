@@ -405,7 +405,11 @@ describe('the account of an order of $45', () => {
       await assertWithdrawn(refund);
       await until(() => announced('refund.failed')[0]?.['failureCode'] === 'withdrawn');
       await refund.act('retry', { liftHold: true }, 409);
-      await order.refund({ amount: 4_500, restock: true });
+      const body = { amount: 4_500, restock: true };
+      const headers = { 'idempotency-key': refund.key };
+      const { text } = await stack.send(`/orders/${order.orderId}/refunds`, { body, headers });
+      assert.match(text, /refund-failed.*has withdrawn the refund/);
+      await order.refund(body);
       assert.equal((await redact()).status, 200);
     });
 

@@ -1,4 +1,4 @@
-/** Charges, holds and captures. The row is committed before the create, and the payment's id before the confirm. */
+/** Charges, authorizations and captures. The row is committed before the create, and the payment's id before the confirm. */
 import { Problem } from '../../../platform/http/problem.ts';
 import type { Charge, ChargeDetails, ChargeRef, Payments } from '../payments.ts';
 import { PAYMENT_PROBLEMS } from '../problems.ts';

@@ -140,7 +140,7 @@ export async function savePayment<Row extends PaymentRow>(
   return rows[0];
 }
 
-/** Sets the time of each ledger entry that a state implies. A hold that ends uncaptured is a void. */
+/** Sets the time of each ledger entry that a state implies. An authorization that ends uncaptured is a void. */
 const ledgerTimes = (state: string): string => `
   authorized_at = coalesce(authorized_at,
     case when ${state} in ('authorized', 'paid') and capture = 'manual' then clock_timestamp() end),

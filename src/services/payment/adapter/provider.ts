@@ -9,7 +9,7 @@ export interface NewPayment {
   readonly orderId: string;
   readonly amount: number;
   readonly currency: string;
-  /** With `manual`, confirming only places a hold. */
+  /** With `manual`, confirming only authorizes. */
   readonly capture: 'automatic' | 'manual';
   readonly paymentMethod: string;
   readonly paymentCustomer?: string | undefined;

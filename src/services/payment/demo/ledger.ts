@@ -12,7 +12,7 @@ import { declineCodeOf, METHODS } from './methods.ts';
 import { readChanges, readCharge, readEntries, readTotals } from './reads.ts';
 import type { Capture, StoredCharge } from './reads.ts';
 import { compensate, refund } from './refunds.ts';
-import { charges, insertDeferred, placeHold, requireOrder, settle, withCharge } from './tables.ts';
+import { charges, insertDeferred, authorize, requireOrder, settle, withCharge } from './tables.ts';
 
 /** Payments that move no real money. They exist only in the Postgres ledger. */
 export function createDemoLedger(pool: pg.Pool): Payments {
@@ -80,7 +80,7 @@ async function chargeNow(
   return { charge, isPending: false, isFirst: result.isFirst };
 }
 
-/** Places a hold, or starts a payment that waits for the customer or the bank. */
+/** Authorizes, or starts a payment that waits for the customer or the bank. */
 async function chargeLater(
   pool: pg.Pool,
   key: string,
@@ -94,7 +94,7 @@ async function chargeLater(
     if (earlier !== undefined) return { stored: earlier, isFirst: false };
     const token = needsApproval ? randomBytes(24).toString('base64url') : undefined;
     await insertDeferred(tx, key, request, capture, token);
-    if (isAuthorization) await placeHold(tx, key);
+    if (isAuthorization) await authorize(tx, key);
     return { stored: await readCharge(tx, key), isFirst: isAuthorization };
   });
   if (stored === undefined) throw new Error(`The charge ${key} was not stored.`);

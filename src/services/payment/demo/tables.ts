@@ -69,7 +69,7 @@ export async function insertDeferred(
   );
 }
 
-export async function placeHold(tx: pg.ClientBase, chargeKey: string): Promise<void> {
+export async function authorize(tx: pg.ClientBase, chargeKey: string): Promise<void> {
   const sql = 'update deferred_charges set authorized_at = clock_timestamp() where charge_key = $1';
   await tx.query(sql, [chargeKey]);
 }
@@ -87,13 +87,13 @@ export async function settle(
   );
 }
 
-/** Ends the wait of a pending payment. An approval places its hold or charges it. */
+/** Ends the wait of a pending payment. An approval authorizes or charges it. */
 export async function settlePending(
   tx: pg.ClientBase,
   charge: StoredCharge,
   isApproved: boolean,
 ): Promise<void> {
-  if (isApproved && charge.capture === 'manual') await placeHold(tx, charge.chargeKey);
+  if (isApproved && charge.capture === 'manual') await authorize(tx, charge.chargeKey);
   else await settle(tx, charge, isApproved ? 'charge' : 'refusal');
 }
 

@@ -1,0 +1,91 @@
+import type { TestMutant, Tests } from './mutant.ts';
+
+const ACCOUNT = 'src/domain/account';
+
+const domain = (grep: string): Tests => ({ files: ['test/domain/account.test.ts'], grep });
+const stories = (grep: string): Tests => ({
+  files: ['test/domain/account.property.test.ts'],
+  grep,
+});
+const stack = (grep: string): Tests => ({ files: ['test/e2e/interrupted/account.test.ts'], grep });
+
+/** Mistakes in what an order says that it owes. */
+export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
+  {
+    name: 'a debt paid by any later refund',
+    mistake: 'a refund after a failure is its replacement',
+    tests: stories('exactly once'),
+    edits: [
+      {
+        file: `${ACCOUNT}/failed-refunds.ts`,
+        find: 'predatesAccount(order, knownMs) && !replacedIdOf',
+        replace: '!replacedIdOf',
+      },
+    ],
+  },
+  {
+    name: 'a debt that forgets money paid outside',
+    mistake: 'the provider knows of all that has gone back',
+    tests: stories('never returns more'),
+    edits: [
+      {
+        file: `${ACCOUNT}/held-resolves.ts`,
+        find: 'balance - free.paidOutside',
+        replace: 'balance',
+      },
+    ],
+  },
+  {
+    name: 'a debt with a budget of its own',
+    mistake: 'staff follow one instruction at a time',
+    tests: stories('never returns more'),
+    edits: [{ file: `${ACCOUNT}/books.ts`, find: 'books.budget -= amount;', replace: '' }],
+  },
+  {
+    name: 'a debt paid by a pending refund',
+    mistake: 'a pending refund succeeds',
+    tests: domain('that a pending refund pays'),
+    edits: [{ file: `${ACCOUNT}/held-resolves.ts`, find: '!isPending && (', replace: '(' }],
+  },
+  {
+    name: 'a debt paid outside in any amount',
+    mistake: 'an operator knows what is due',
+    tests: stack('takes only what is due'),
+    edits: [
+      {
+        file: 'src/api/orders/resolve-rules.ts',
+        find: '(isTold || amountDue === debt.amount)',
+        replace: '(isTold || true)',
+      },
+    ],
+  },
+  {
+    name: 'a debt replaced twice',
+    mistake: 'the remainder caps a replacement',
+    tests: stack('is replaced once'),
+    edits: [
+      {
+        file: 'src/api/orders/refund-rules.ts',
+        find: 'if (notOwed !== undefined) return notOwed;',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'a debt withdrawn during its call',
+    mistake: 'a stuck call is not in flight',
+    tests: stack('waits for a call in flight'),
+    edits: [
+      {
+        file: 'src/orders/mirror/held-resolves.ts',
+        find: 'if (call.isInFlight) isDone',
+        replace: 'if (false) isDone',
+      },
+      {
+        file: 'src/saga/postgres/calls.ts',
+        find: ' and not exists (select from jsonb_each(c.leases) where ${IS_LIVE})',
+        replace: '',
+      },
+    ],
+  },
+];
