@@ -11,12 +11,12 @@ export {
   WAIT,
   warningOf,
 } from './debt-words.ts';
-export type { AnyRefund, FailedRefund } from './failed-refunds.ts';
+export type { AnyRefund } from './failed-refunds.ts';
 export { refundsThatStop, refundsToJoin, unusedIn } from './free-money.ts';
 export { dueOfCompensation, dueOfResolve, termsWith } from './held-resolves.ts';
 export type { Due } from './held-resolves.ts';
 export { MONEY_ACTIONS, OVERPAID_CAUSES } from './money-actions.ts';
-export type { MoneyAction, Overpayment, Part } from './money-actions.ts';
+export type { MoneyAction, Part } from './money-actions.ts';
 export {
   amountCapturedOf,
   dashboardRefundsSince,
@@ -61,7 +61,6 @@ export {
 } from './resolve-covers.ts';
 export type { Cover, Covers } from './resolve-covers.ts';
 export { followsOwnCall, isPaidOutside, termsFor, termsOf } from './resolve-terms.ts';
-export type { ResolveTerms } from './resolve-terms.ts';
 export { resolvedOf } from './resolved.ts';
 export type { Resolved } from './resolved.ts';
 export { returnedRefundsIn } from './returned-refunds.ts';

@@ -229,6 +229,23 @@ const SCENARIOS: readonly MoneyScenario[] = [
     units: 0,
   },
   {
+    name: 'a failed refund that a later one has replaced in part, as no new one does',
+    body: ORDER,
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        await atProvider('refunds', { amount: 300 })(system, orderId);
+        await atProvider('refund-result', { status: 'failed' })(system, orderId);
+        await atProvider('refunds', { amount: 200 })(system, orderId);
+      },
+      shows: { amountRefunded: 200 },
+    },
+    afterUpgrade: {
+      act: atProvider('refunds', { amount: 50 }),
+      shows: { amountRefunded: 250, amountsOwed: [100] },
+    },
+    units: 1,
+  },
+  {
     name: 'a held refund that the dashboard then pays',
     format: 9,
     body: ORDER,
@@ -326,7 +343,9 @@ async function play(system: System, orderId: string, phase: Phase): Promise<void
 async function shown(system: System, orderId: string, { shows }: Phase): Promise<object> {
   const { json } = await system.get(`/orders/${orderId}`);
   const disputeStatus = (json['dispute'] as { status: string } | null)?.status;
+  const failed = (json['failedRefunds'] ?? []) as { amountOwed: number }[];
+  const amountsOwed = failed.map(({ amountOwed }) => amountOwed);
   // An order leaves out these amounts while they are 0.
-  const fields = { amountPending: 0, amountKept: 0, ...json, disputeStatus };
+  const fields = { amountPending: 0, amountKept: 0, ...json, disputeStatus, amountsOwed };
   return Object.fromEntries(Object.entries(fields).filter(([name]) => name in shows));
 }
