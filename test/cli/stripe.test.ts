@@ -6,6 +6,7 @@ import { stackOf } from '../support/launched-stack.ts';
 import { ended } from '../support/money.ts';
 import { startStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
+import { apiClient } from '../support/wire.ts';
 import { command } from './command.ts';
 import type { CommandResult } from './command.ts';
 
@@ -176,7 +177,7 @@ describe('the command line, with Stripe and manual capture', () => {
     const api = await stack.startApi({ ATTENTION_AFTER_SECONDS: '2', STEP_TIMEOUT_MS: '1000' });
     stripe.fail('refund', 'error-before', 100);
     const headers = { 'idempotency-key': 'withdrawn', prefer: 'respond-async' };
-    const { json } = await stack.send(`/orders/${orderId}/refunds`, { body: {}, headers, api });
+    const { json } = await apiClient(api).send(`/orders/${orderId}/refunds`, { body: {}, headers });
     const refundId = String(json['refundId']);
     const read = async () => (await stack.get(`/orders/${orderId}/refunds/${refundId}`)).json;
     await until(async () => (await read())['needsAttention'] === true, 30_000);

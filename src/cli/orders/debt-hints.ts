@@ -13,8 +13,8 @@ const OWED_BOTH = 'Only if the customer is owed both';
 export const opsHint = (when: string, ...words: readonly string[]): string =>
   plain(`${when}: npx order-saga ops ${words.map((one) => shellWord(one)).join(' ')} --why "…"`);
 
-export const checkFirstOf = (debt: Debt | undefined): readonly string[] =>
-  debt && 'checkFirst' in debt.next ? debt.next.checkFirst : [];
+export const checkFirstOf = ({ next }: Debt): readonly string[] =>
+  'checkFirst' in next ? next.checkFirst : [];
 
 const each = (flag: string, ids: readonly string[]): string[] => ids.flatMap((id) => [flag, id]);
 

@@ -13,7 +13,10 @@ import type { RedactOptions } from './redact.ts';
 export function addListCommands(program: Command, run: Run): void {
   withFilters(program.command('list'))
     .description('List orders, newest first. --operator alone lists those that need an operator.')
-    .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
+    .option(
+      '-q, --search <text>',
+      'an exact order id, reference, user id, idempotency key or provider’s refund id',
+    )
     .addHelpText(
       'after',
       `

@@ -60,7 +60,9 @@ export async function retryRefund(
 const REPEATED = 'the stuck call is repeated now, under the same key.';
 
 function retryWords({ debt, currency }: RefundDocument, named: readonly string[] = []): string {
-  const stop = debt?.stop;
+  // A closed debt's refund can be stuck only at its restock.
+  if (debt === undefined || debt.state === 'closed') return REPEATED;
+  const { stop } = debt;
   const unnamed = stop?.refunds.filter((id) => !named.includes(id)) ?? [];
   if (unnamed.length > 0)
     return `The refund is not sent, because someone has refunded at the provider since it was requested (${unnamed.join(', ')}).`;
