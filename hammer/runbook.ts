@@ -8,6 +8,9 @@ import type { Random } from '../test/support/random.ts';
 /** A colleague retries a call for this long before the operator decides. A stop must outlast the checker's allowance. */
 const WAIT_MS = { held: 2_000, stopped: IN_FLIGHT_MS + 3_000 };
 
+/** A hold that asks for the same amount for this long after a payment has not just missed it. That payment has failed. */
+const UNSEEN_MS = 20_000;
+
 const AT_A_STOP = ['resolve', 'send', 'resolve', 'withdraw', 'resolve'] as const;
 
 /** The stuck step of a refund, or an order's stuck compensation. */
@@ -41,6 +44,8 @@ export function createRunbook(
 ) {
   const waitingSince = new Map<string, number>();
   const paidInPart = new Set<string>();
+  /** By call, what was due at the operator's last payment, and when that was. */
+  const lastPaid = new Map<string, { readonly due: number; readonly atMs: number }>();
   const turns = { held: 0, stopped: 0, retry: 0 };
 
   const count = (action: Action, { orderId }: Subject): void =>
@@ -109,6 +114,7 @@ export function createRunbook(
 
   async function payAtProvider(call: StuckCall, amount: number, due: number): Promise<void> {
     if (!(await refunds.refundOutside(call.orderId, amount))) return;
+    lastPaid.set(idOf(call), { due, atMs: performance.now() });
     if (amount < due) paidInPart.add(idOf(call));
     else count(`holds paid ${paidInPart.delete(idOf(call)) ? 'in parts' : 'at once'}`, call);
   }
@@ -142,6 +148,8 @@ export function createRunbook(
       const { amount: due, doubt } = next;
       if (next.do !== 'pay' || due === undefined) return;
       recorder.record({ type: 'due', ...call, isInDoubt: doubt === 'call' });
+      const paid = lastPaid.get(idOf(call));
+      if (paid?.due === due && performance.now() - paid.atMs < UNSEEN_MS) return;
       if (!(await hasWaited(call, 'held'))) return;
       const isRest = paidInPart.has(idOf(call)) && random.chance(0.7);
       const way = isRest

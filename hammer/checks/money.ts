@@ -1,4 +1,4 @@
-import type { OrderDocument, PaymentLine, ProviderChanges } from '../journal.ts';
+import type { OrderDocument, PaymentLine, ProviderChanges, RefundDocument } from '../journal.ts';
 import {
   byHandKeyOf,
   groupBy,
@@ -60,12 +60,13 @@ export const MONEY_RULES: readonly Rule[] = [
     }
   },
 
-  function* explainAgrees({ explained, payment, changes, byHandKeys }) {
+  function* explainAgrees({ explained, orders, payment, changes, byHandKeys }) {
     const moneyOf = providerMoney(payment, [...changes.values()]);
     for (const { orderId, exitCode, out } of explained) {
       // The service logs an operator's direct call even if it rejects it, and `explain` reports its unknown key.
       const isByHand = [...byHandKeys].some((key) => key.startsWith(byHandKeyOf(orderId, '')));
-      if (exitCode !== 0 && !isByHand && excessOf(moneyOf(orderId)).length === 0)
+      const mayRepeat = repeatsOf(orders.get(orderId)?.listedRefunds ?? [], payment).length > 0;
+      if (exitCode !== 0 && !isByHand && !mayRepeat && excessOf(moneyOf(orderId)).length === 0)
         yield broken('I21', `explain exits with ${exitCode}: ${out.slice(-300)}`, orderId);
     }
   },
@@ -101,9 +102,11 @@ export const MONEY_RULES: readonly Rule[] = [
         const foreignKeys = unresolved
           .map(({ name }) => byHandKeyOf(orderId, name))
           .filter((key) => byHandKeys.has(key));
+        const repeats = repeatsOf(listedRefunds, lines);
         const found = row.differences
           .split(' | ')
-          .filter((one) => one !== '' && !foreignKeys.some((key) => one.includes(key)));
+          .filter((one) => one !== '' && !foreignKeys.some((key) => one.includes(key)))
+          .filter((one) => !repeats.some((ids) => ids.every((id) => one.includes(id))));
         if (row.differences !== '') differing += 1;
         if (found.length > 0 !== flaws.length > 0)
           yield broken(
@@ -188,6 +191,21 @@ const excessOf = ({ charged, refunded, disputed, dispute }: ProviderMoney): stri
   dispute?.status === 'lost' && refunded + disputed > charged
     ? [`has returned ${refunded + disputed} of ${charged}`]
     : [];
+
+/**
+ * A resolved refund of 10 is paid under its own key, and staff later refund 5 for something else. The audit cannot
+ * know that the 5 is other money, and may report it.
+ *
+ * @returns the IDs of each such pair.
+ */
+const repeatsOf = (refunds: readonly RefundDocument[], lines: readonly PaymentLine[]): string[][] =>
+  refunds.filter(isResolved).flatMap(({ orderId, refundId }) => {
+    const sent = lines.find(({ key }) => key === `${refundId}:refund`);
+    return lines
+      .filter((one) => one.orderId === orderId && isDashboardRefund(one))
+      .filter(({ createdAt }) => sent && createdAt >= sent.createdAt)
+      .map(({ key, id = key }) => [refundId, id]);
+  });
 
 const mayBeSettled = ({ helped }: Facts, orderId: string): boolean =>
   helped.has(`${orderId} payment`) || helped.has(`${orderId} refund`);

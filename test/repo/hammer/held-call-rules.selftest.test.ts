@@ -107,6 +107,23 @@ describe('checker.selftest: stopped and held calls', () => {
     });
   });
 
+  describe('a contradiction about a resolved refund that was paid under its own key', () => {
+    const explained: Entry = { type: 'explain', orderId: CONFIRMED, exitCode: 5, out: 'twice' };
+
+    for (const [what, dashboardAt, findings] of [
+      ['is allowed after a later Dashboard refund', 35, []],
+      ['is caught without one', 12, ['I21: explain exits with 5: twice']],
+    ] as const) {
+      it(what, () => {
+        const run = sentRun(30, dashboardAt);
+        const steps = [{ name: 'refund', state: 'resolved' }];
+        changeDocument(run, CONFIRMED, {}, [{ ...OWN, steps }, DASHBOARD]);
+
+        assert.deepEqual(findingsOf(run, [[40, explained]]), findings);
+      });
+    }
+  });
+
   describe('a resolved refund of 30 with 10 from the Dashboard and 20 paid outside', () => {
     const resolve = (amount: number): Later =>
       told(25, { request: 'resolve-refund', paidOutside: true, amount });
