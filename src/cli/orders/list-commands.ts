@@ -13,10 +13,7 @@ import type { RedactOptions } from './redact.ts';
 export function addListCommands(program: Command, run: Run): void {
   withFilters(program.command('list'))
     .description('List orders, newest first. --operator alone lists those that need an operator.')
-    .option(
-      '-q, --search <text>',
-      'an exact order id, reference, user id, idempotency key or provider’s refund id',
-    )
+    .option('-q, --search <text>', 'an exact order id, reference, user id or idempotency key')
     .addHelpText(
       'after',
       `
@@ -34,7 +31,8 @@ Examples:
       'after',
       `
 It matches any part of a reference or user id (3 characters or more), the end of an order id (8 or more), the payment
-id, the idempotency key and a metadata value. It ignores case, outer spaces and a leading #.
+id, a refund's id (also the provider's), the idempotency key and a metadata value. It ignores case, outer spaces and a
+leading #.
 
 Example:
   npx order-saga search jo.doe@example.com --operator`,

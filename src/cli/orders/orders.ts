@@ -129,7 +129,7 @@ export interface ListOptions extends AsOperator {
   readonly status?: Order['status'] | 'all';
   readonly attention?: boolean;
   readonly user?: string;
-  /** An order id, a reference, a user id, an idempotency key or a provider's refund id. */
+  /** An order id, a reference, a user id or an idempotency key. */
   readonly search?: string;
   readonly reference?: string;
   readonly createdFrom?: string;
