@@ -89,6 +89,17 @@ end
 $$;
 create trigger redact before insert or update on money_actions for each row execute function redact_money_action();
 
+-- The same for money that a redacted order turns out to have kept.
+create function redact_settlements() returns trigger language plpgsql as $$
+begin
+  if is_redacted(new.order_id) then new.settlements := redacted(new.settlements); end if;
+  return new;
+end
+$$;
+create trigger redact before update of settlements on order_payments for each row
+  when (new.settlements <> old.settlements) execute function redact_settlements();
+update order_payments set settlements = redacted(settlements) where settlements <> '[]' and is_redacted(order_id);
+
 -- The caller holds the locks of the records and the order, and has checked that the order and its refunds have ended.
 -- Each statement sees what the writers that the previous one waited for have added.
 create or replace function redact_order(id text) returns void language plpgsql as $$

@@ -275,7 +275,11 @@ describe('the dialogs of the support console', function () {
 
       await confirm('Take on $10.00');
 
-      await seesStaffWords('Nothing was stored, so do not pay', 'Another amount', 'Take on $3.00');
+      await seesStaffWords(
+        'Nothing was stored, so do not pay',
+        '$3.00 of $10.00 is due',
+        'Take on $3.00',
+      );
     });
 
     it('sends no retry that the provider’s refunds have just ruled out', async () => {

@@ -114,6 +114,11 @@ const CASES: readonly (readonly [string, () => Story, Record<string, string>])[]
   ],
   ['a failed refund', () => failed(1_000), { 'own-1': 'pay 1000 refund' }],
   [
+    'a failed refund of which a dispute has returned a part',
+    () => failed(1_000).dispute('lost', 300),
+    { 'own-1': 'pay 700 outside' },
+  ],
+  [
     'a failed refund and a later one',
     () => failed(1_000).ownRefund(1_500),
     { 'own-1': 'decide own-2' },
@@ -151,6 +156,30 @@ const CASES: readonly (readonly [string, () => Story, Record<string, string>])[]
     'a replacement that is withdrawn',
     () => failed(1_000).stuckRefund(1_000, 'own-1').withdrawCall(),
     { 'own-1': 'pay 1000 refund', 'own-2': 'nothing withdrawn' },
+  ],
+  [
+    'a replacement that is withdrawn, and paid all the same',
+    () => failed(1_000).stuckRefund(1_000, 'own-1').withdrawCall().callLands('succeeded'),
+    { 'own-1': 'nothing replaced', 'own-2': 'nothing withdrawn' },
+  ],
+  [
+    'a failure whose repeat has failed too, and is withdrawn',
+    () =>
+      failed(1_000)
+        .ownRefund(1_000)
+        .refundEnds('failed')
+        .act({ action: 'withdraw', refundId: 'own-2' }),
+    { 'own-1': 'pay 1000 refund', 'own-2': 'nothing withdrawn' },
+  ],
+  [
+    'two stuck refunds and a dispute of one’s amount',
+    () => confirmed().stuckRefund(1_000).stuckRefund(1_000).dispute('lost', 1_000),
+    { 'own-1': 'decide dp_1', 'own-2': 'decide dp_1' },
+  ],
+  [
+    'the rest of the charge, after a call has overtaken a payment outside',
+    () => confirmed().stuckRefund(1_000).payRest().callLands('succeeded').stuckRefund(2_000),
+    { 'own-1': 'nothing paid', 'own-2': 'retry' },
   ],
   [
     'a failure that is repeated under a new key, and fails again',
@@ -288,6 +317,11 @@ const OVERPAID: readonly (readonly [string, () => Story, string[]])[] = [
     'a call that pays after its withdrawal',
     () => confirmed().stuckRefund(1_000).withdrawCall().callLands('succeeded'),
     ['late-call 1000'],
+  ],
+  [
+    'a compensation that pays after a payment outside',
+    () => cancelling().resolveCompensation('paid outside').callLands('succeeded'),
+    ['late-call 3000'],
   ],
   [
     'a dashboard refund during a call',

@@ -97,7 +97,8 @@ export function decisionOf(
       order,
       `No later refund raises a question about it. ${stateInWords(order, debt)}`,
     );
-  const { questions = [] } = order.failedRefunds.find((one) => one.refundId === refundId) ?? {};
+  const { questions = [], lacking = 0 } =
+    order.failedRefunds.find((one) => one.refundId === refundId) ?? {};
   for (const [field, ids] of Object.entries({ paidBy, inAdditionTo })) {
     const index = ids.findIndex((id) => !questions.some((one) => one.id === id));
     if (index >= 0)
@@ -106,7 +107,8 @@ export function decisionOf(
       );
   }
 
-  let { left } = debt;
+  // $30 of $45 fails, and is repeated. Only $15 is `left` then, but the repeat has paid all $30.
+  let left = lacking;
   const parts = questions
     .filter(({ id }) => paidBy.includes(id))
     .map(({ id, amount: unused }): Part => {

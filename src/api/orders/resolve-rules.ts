@@ -37,7 +37,7 @@ export interface Outside {
  */
 export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside): number {
   const { due, amount, isTold } = outside;
-  const ofResolve = due && !due.isPending && debt.left > 0 ? due.amount : 0;
+  const ofResolve = due && !due.isPending ? due.amount : 0;
   const amountDue = due ? ofResolve : (debt.amountDue ?? 0);
   if (amountDue === 0) throw outsideRefused(order, whyNothingIsDue(order, debt, outside));
   if (amount === amountDue || (amount === undefined && (isTold || amountDue === debt.amount)))

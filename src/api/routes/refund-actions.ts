@@ -127,7 +127,9 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       requireDashboardRefunds(order, inAdditionTo);
       const asked = refundRequest(order, refund, by, liftHold);
       const row = await rowOf(context, asked);
-      const command = { step, ...by, terms: retryTerms(inAdditionTo) };
+      // What its hold has declared to be other money stays so.
+      const named = new Set([...(row.hold?.inAdditionTo ?? []), ...inAdditionTo]);
+      const command = { step, ...by, terms: retryTerms([...named]) };
       if (targetOf(row.steps ?? [], { ...command, action: 'retry' }, 'state')?.name === 'refund') {
         if (row.hold ? liftHold : inAdditionTo.length > 0) requireSendable(refund, inAdditionTo);
         await liftForRetry(context, asked, row.hold);

@@ -40,9 +40,6 @@ export function failureText(error: unknown): string {
   const slug = slugOf(lastResponse.json);
   // Only the detail says which input is wrong.
   if (problem === undefined || slug === 'validation-failed') return problemText(lastResponse);
-  // Its detail has the amount in minor units. The dialog shows the new one.
-  if (slug === 'paid-outside-refused' && 'amountDue' in problem)
-    return 'Nothing was stored, so do not pay. Another amount is due now.';
   // The detail's first sentence says that nothing was stored, and the rest is the reason.
   if (slug === 'paid-outside-refused')
     return `Nothing was stored, so do not pay. ${problem.detail.replace(/^[^.]*\. /, '')}`;

@@ -35,8 +35,7 @@ export function booksOf(
   record: PaymentRecord | null,
   money: Money,
 ): Books {
-  const final = refunds.map(asIfFinal);
-  const outside = outsidePaymentsOf(order, final, record, coversOf(order, final, record));
+  const outside = outsidePaymentsOf(coversOf(order, refunds.map(asIfFinal), record));
   const view = record?.view ?? null;
   // A call can end after the view was read.
   const paidSince = refunds.filter(

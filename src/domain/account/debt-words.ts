@@ -174,7 +174,7 @@ function decideWords(debt: Debt, { about }: NextTo<'decide'>, money: Format): st
 
 /** Why a customer may be paid twice. */
 export function overpaidWords(
-  { cause, refundId, payments, amount }: Overpayment,
+  { cause, refundId = 'the compensation', payments, amount }: Overpayment,
   currency: string,
 ): string {
   const [first, ...others] = payments;

@@ -21,12 +21,13 @@ export const debtOfWithdrawn = ({ id, amount, isInDoubt }: OwnRefund): Debt => (
 });
 
 export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
-  const { refund, refundId, amountOwed: left, replacedBy, questions } = failed;
-  const { order, money } = books;
+  const { refund, refundId, left, disputed, replacedBy, questions } = failed;
+  const { order, money, isDisputed } = books;
   const cover = money.covers.refunds.get(refund.id);
   const settled = (order.settledRefunds ?? []).filter((one) => one.refundId === refundId);
   const paidBy = paymentsOf(
-    ...(cover ? paymentsIn(cover) : []),
+    ...(cover ? paymentsIn(cover).filter(({ kind }) => kind !== 'dispute') : []),
+    { kind: 'dispute', amount: disputed },
     ...replacedBy.map((part) => ({ kind: 'refund', ...part }) as const),
     { kind: 'outside', amount: totalOf(settled) },
   );
@@ -45,10 +46,10 @@ export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
     ...debt,
     state: 'failed',
     next: isClear
-      ? { do: 'pay', amount: left, way: 'refund', checkFirst }
+      ? { do: 'pay', amount: left, way: isDisputed ? 'outside' : 'refund', checkFirst }
       : { do: 'decide', about, checkFirst },
     actions: actionsOf({
-      refund: true,
+      refund: !isDisputed,
       'pay-outside': about.length === 0,
       decide: about.length > 0,
       withdraw: true,
@@ -64,8 +65,8 @@ export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
       return { do: 'taken-on', amount, way: 'outside', checkFirst: [], ...doubt, who, at };
     }
     if (failed.isWithdrawn) return { do: 'nothing', because: 'withdrawn' };
-    const isDisputed = books.isDisputed && totalOf(paidBy) < refund.amount;
-    return { do: 'nothing', because: isDisputed ? 'disputed' : 'replaced' };
+    const isTaken = disputed > 0 || (isDisputed && totalOf(paidBy) < refund.amount);
+    return { do: 'nothing', because: isTaken ? 'disputed' : 'replaced' };
   }
 }
 

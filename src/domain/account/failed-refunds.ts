@@ -1,5 +1,5 @@
 /** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
-import { rulesOutRefunds } from '../dispute.ts';
+import { amountDisputed, rulesOutRefunds } from '../dispute.ts';
 import { partsOfDues } from './held-resolves.ts';
 import { decidedPartOf } from './money-actions.ts';
 import type { Part } from './money-actions.ts';
@@ -21,7 +21,13 @@ export interface FailedRefund {
   /** The ID that clients see. */
   readonly refundId: string;
   /** What has not reached the customer, and nothing has replaced. */
+  readonly lacking: number;
+  /** What is owed of that: no more than is left of the charge, less a dispute. */
+  readonly left: number;
+  /** What a new refund may pay of that: nothing while a dispute rules out refunds. */
   readonly amountOwed: number;
+  /** What a dispute has returned of it. */
+  readonly disputed: number;
   /** The later refunds that have taken over a part of it or all. */
   readonly replacedBy: readonly Part[];
   readonly isWithdrawn: boolean;
@@ -68,8 +74,10 @@ export function failedRefundsOf(
   refundIdOf: (refund: AnyRefund) => string,
 ): readonly FailedRefund[] {
   if ([...own, ...money.others].every(isLive)) return [];
-  // A withdrawn call was never owed, so it replaces nothing either.
-  const requested = own.filter(({ isWithdrawn }) => !isWithdrawn);
+  // A withdrawn call was never owed, so it replaces nothing either, unless it has refunded all the same.
+  const isVoid = ({ id, isWithdrawn }: OwnRefund): boolean =>
+    isWithdrawn === true && !isLive(money.matched.get(id) ?? { status: 'failed' });
+  const requested = own.filter((one) => !isVoid(one));
   const attempts = [
     ...requested.map((one) => ofOwn(one, record, money)),
     ...money.others
@@ -97,7 +105,7 @@ export function failedRefundsOf(
       ...requested.filter(({ replaces }) => replaces === debt.refundId),
       ...actionsOn(debt)
         .flatMap(({ paidBy = [] }) => paidBy)
-        .filter(({ id }) => !own.some((one) => one.id === id && one.isWithdrawn)),
+        .filter(({ id }) => !own.some((one) => one.id === id && isVoid(one))),
     ];
     for (const part of named) replace([debt], part);
     const outside = settled.filter(
@@ -107,13 +115,15 @@ export function failedRefundsOf(
   }
 
   // $10 of $45 has failed, and $40 is refunded: $5 is owed. A cancelled order shows its debt as `amountKept`.
-  const isPayable = order.status === 'confirmed' && !rulesOutRefunds(money.dispute);
+  const lacking = new Map(debts.map((debt) => [debt, debt.amountOwed]));
   const owed = debts.reduce((sum, { amountOwed }) => sum + amountOwed, 0);
-  repay(debts, owed - (isPayable ? money.remainder : 0));
+  repay(debts, owed - (order.status === 'confirmed' ? money.remainder : 0));
+  const disputed = repay(debts, unusedOfDispute(own, money));
 
   const heldParts = partsOfDues(money.dues);
   const unnamed = attempts
     .filter((one) => !isOld(one) && !replacedIdOf(one.refund))
+    .filter(({ refund }) => !debts.some((debt) => debt.refund === refund && isWithdrawn(debt)))
     .map((one) => ({
       ...one,
       unheld: one.refund.amount - totalOf(heldParts.filter(({ id }) => id === one.refund.id)),
@@ -130,9 +140,30 @@ export function failedRefundsOf(
         id,
         amount: Math.max(0, unheld - decidedPartOf(order.moneyActions, id)),
       }));
-    const { refund, refundId, amountOwed, replacedBy } = debt;
-    return { refund, refundId, amountOwed, replacedBy, isWithdrawn: isWithdrawn(debt), questions };
+    const { refund, refundId, amountOwed: left, replacedBy } = debt;
+    return {
+      refund,
+      refundId,
+      lacking: lacking.get(debt) ?? 0,
+      left,
+      amountOwed: rulesOutRefunds(money.dispute) ? 0 : left,
+      disputed: disputed.get(debt) ?? 0,
+      replacedBy,
+      isWithdrawn: isWithdrawn(debt),
+      questions,
+    };
   });
+}
+
+/** $10 has failed, and $3 is disputed: $7 is owed. If a resolve counts those $3 already, $10 is. */
+function unusedOfDispute(own: readonly OwnRefund[], { dispute, covers, dues }: Money): number {
+  return own
+    .filter(isLive)
+    .reduce(
+      (rest, { id }) =>
+        rest - (covers.refunds.get(id)?.disputed ?? dues.get(id)?.paidBy?.disputed ?? 0),
+      amountDisputed(dispute),
+    );
 }
 
 const replacedIdOf = (refund: AnyRefund): string | undefined =>

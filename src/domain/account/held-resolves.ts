@@ -63,7 +63,9 @@ export function duesOfRefunds(
   function dueOf(own: OwnRefund): Due {
     const sent = refundUnder(own.key, record?.view);
     if (sent?.status === 'succeeded') return { amount: 0, isPaid: true };
-    if (sent?.status === 'pending') return { amount: 0, isPaid: false, isPending: true };
+    // The view may be older than the call's answer.
+    if (sent ? sent.status === 'pending' : own.isWaiting)
+      return { amount: 0, isPaid: false, isPending: true };
 
     const later = take(dashboardRefundsFor(own, record), own.amount);
     const disputed = Math.min(free.disputed, own.amount - totalOf(later));
@@ -191,7 +193,7 @@ function freeMoneyOf(
       free.map((one) => [one.id, restOf(one, covers) - decidedPartOf(order.moneyActions, one.id)]),
     ),
     disputed: Math.max(0, disputed),
-    paidOutside: totalOf(outsidePaymentsOf(order, final, record, all)),
+    paidOutside: totalOf(outsidePaymentsOf(all)),
     promised: live
       .filter(({ linked, resolve }) => linked === undefined && !isPaidOutside(resolve))
       .map(({ own, byOperator }) => ({ own, amount: byOperator })),

@@ -8,7 +8,7 @@ export const OVERPAID_CAUSES = ['late-call', 'refund-in-flight', 'more-than-char
 /** A sign that the customer may be paid twice. */
 export interface Overpayment {
   readonly cause: (typeof OVERPAID_CAUSES)[number];
-  /** The own refund whose call has paid. */
+  /** The own refund whose call has paid. Absent for the compensation's. */
   readonly refundId?: string;
   /** The IDs of the payments that may be too much. */
   readonly payments: readonly string[];

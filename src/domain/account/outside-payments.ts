@@ -1,11 +1,11 @@
 /** The money that operators return outside the provider. */
 import type { Intervention } from '../../saga/model/index.ts';
 import type { ReportedRefund } from '../payment-contract.ts';
-import { isLive, providerRefundsOf, totalOf } from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import { balanceAt, sameIn } from './resolve-covers.ts';
+import { providerRefundsOf } from './money-facts.ts';
+import type { PaymentRecord } from './money-facts.ts';
+import { sameIn } from './resolve-covers.ts';
 import type { Covers } from './resolve-covers.ts';
-import { followsOwnCall, termsOf } from './resolve-terms.ts';
+import { isPaidOutside, termsOf } from './resolve-terms.ts';
 
 export interface OutsidePayment {
   readonly amount: number;
@@ -13,42 +13,25 @@ export interface OutsidePayment {
 }
 
 /**
- * It includes what `moneyOf` no longer counts. An operator transfers $10, and the timed-out call then refunds $10 too:
- * `amountRefunded` is $10, but the customer has $20.
+ * An operator takes on $10, and the timed-out call then refunds $10 too. Nobody knows whether the transfer was made, so
+ * it is left out here, as in `amountRefunded`. The order is `overpaid` instead.
  */
-export function outsidePaymentsOf(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  covers: Covers,
-): OutsidePayment[] {
-  const ofRefunds = refunds.flatMap((own) => {
-    const cover = covers.refunds.get(own.id);
-    // If the call's own $10 has failed since, the order asks whether the operator's $10 was paid.
-    if (cover === undefined || (!isLive(own) && cover.byOperator === 0)) return [];
-    return paymentOf(cover.resolve, termsOf(cover.resolve)?.paidBy?.outside ?? own.amount);
-  });
-  const resolve = covers.compensation?.resolve;
-  const terms = termsOf(resolve);
-  const inDoubt = totalOf(failedLateCompensations(resolve, record));
-  return [
-    ...ofRefunds,
-    ...(terms ? paymentOf(resolve, balanceAt(order, terms) - inDoubt) : []),
-    ...covers.settlements.flatMap((one) => paymentOf(one.resolve, one.byOperator)),
-  ];
-}
+export const outsidePaymentsOf = ({
+  refunds,
+  compensation,
+  settlements,
+}: Covers): OutsidePayment[] =>
+  [...refunds.values(), ...(compensation ? [compensation] : []), ...settlements].flatMap(
+    ({ resolve, byOperator: amount }) =>
+      resolve && isPaidOutside(resolve) && amount > 0 ? { amount, at: resolve.at } : [],
+  );
 
-/** The compensation's own refunds that have shown after its payment outside, and have then failed. */
-export function failedLateCompensations(
+/** The compensation's own refunds that have shown after it was resolved as paid outside. */
+export function lateCompensations(
   resolve: Intervention | undefined,
   record: PaymentRecord | null,
 ): ReportedRefund[] {
   const terms = termsOf(resolve);
-  if (!terms?.paidOutside || !followsOwnCall(terms)) return [];
-  return providerRefundsOf(record).filter(
-    (one) => one.isCompensation && !isLive(one) && !sameIn(terms.view, one),
-  );
+  if (!terms?.paidOutside) return [];
+  return providerRefundsOf(record).filter((one) => one.isCompensation && !sameIn(terms.view, one));
 }
-
-const paymentOf = (resolve: Intervention | undefined, amount: number): OutsidePayment[] =>
-  resolve && termsOf(resolve)?.paidOutside && amount > 0 ? [{ amount, at: resolve.at }] : [];

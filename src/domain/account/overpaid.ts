@@ -8,13 +8,16 @@ import {
   dashboardRefundsFor,
   factOfStatus,
   isLive,
+  paymentStepOf,
   predatesAccount,
   providerRefundsOf,
   refundUnder,
+  resolveOf,
   seenAtMs,
   totalOf,
 } from './money-facts.ts';
 import type { OwnRefund } from './money-facts.ts';
+import { lateCompensations } from './outside-payments.ts';
 import { sameIn } from './resolve-covers.ts';
 import { termsOf } from './resolve-terms.ts';
 
@@ -32,10 +35,11 @@ export function overpaymentsOf(books: Books): Overpayment[] {
     if (sent === undefined || !isLive(sent)) return [];
     return lateCall(books, own, sent) ?? refundInFlight(books, own, sent) ?? [];
   });
-  return [...ofCalls, ...moreThanCharge(books)].flatMap(({ knownMs, ...sign }) =>
-    predatesAccount(order, knownMs) || acknowledged.some((seen) => includes(seen, sign))
-      ? []
-      : sign,
+  return [...ofCalls, ...lateCompensation(books), ...moreThanCharge(books)].flatMap(
+    ({ knownMs, ...sign }) =>
+      predatesAccount(order, knownMs) || acknowledged.some((seen) => includes(seen, sign))
+        ? []
+        : sign,
   );
 }
 
@@ -61,6 +65,18 @@ function lateCall(books: Books, own: OwnRefund, sent: ReportedRefund): Sign | un
   if (amount === 0 || books.money.matched.get(own.id)?.status === 'failed') return undefined;
   const knownMs = knownMsOf(books, sent);
   return { cause: 'late-call', refundId: own.id, payments: [sent.id], amount, knownMs };
+}
+
+/** The same for a cancelled order's $45. */
+function lateCompensation(books: Books): Sign[] {
+  return lateCompensations(resolveOf(paymentStepOf(books.order)), books.record)
+    .filter(isLive)
+    .map((sent) => ({
+      cause: 'late-call',
+      payments: [sent.id],
+      amount: sent.amount,
+      knownMs: knownMsOf(books, sent),
+    }));
 }
 
 /**

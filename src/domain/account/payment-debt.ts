@@ -14,7 +14,7 @@ import {
   resolveOf,
 } from './money-facts.ts';
 import { isKnownCharged, isOnlyAuthorized } from './money-statement.ts';
-import { failedLateCompensations } from './outside-payments.ts';
+import { lateCompensations } from './outside-payments.ts';
 import { WAIT_FOR_CALL, WAIT_FOR_PROVIDER, whileHeld } from './refund-debts.ts';
 import { balanceAt } from './resolve-covers.ts';
 import type { Cover } from './resolve-covers.ts';
@@ -103,7 +103,7 @@ function whileKept({ money, refunds, record, isDisputed }: Books): State {
   const way = canRefund && (last === undefined || isLive(last)) ? 'refund' : 'outside';
   // An operator took on $45 outside, and the call's own $45 then showed and failed. They may have left it to that.
   const mayBePaid =
-    failedLateCompensations(money.covers.compensation?.resolve, record).length > 0 &&
+    lateCompensations(money.covers.compensation?.resolve, record).some((one) => !isLive(one)) &&
     money.amountSettled === 0 &&
     last === undefined;
   return {

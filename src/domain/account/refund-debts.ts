@@ -70,7 +70,7 @@ function stuckDebt(books: Books, own: OwnRefund): Debt {
   // A retry sends the whole refund or nothing. With $40 of $45 refunded, a stuck $10 does not fit.
   const canRetry =
     isSent || sent !== undefined || (!isDisputed && amount <= books.budget + (held?.amount ?? 0));
-  const canPayOutside = due.amount > 0 && !due.isPending && !isSent;
+  const canPayOutside = due.amount > 0 && !due.isPending;
   const paidBy = paymentsOf(
     { kind: 'refund', ...(sent && { id: sent.id }), amount: isSent ? amount : 0 },
     ...(held?.paidBy?.refunds ?? []).map((part) => ({ kind: 'refund', ...part }) as const),
@@ -105,7 +105,7 @@ function stuckDebt(books: Books, own: OwnRefund): Debt {
     if (hold?.withdraws) return WAIT_FOR_READ;
     if (hold) return whileHeld(books, hold, due, checkFirst);
     if (isSent) return { do: 'retry', checkFirst: [] };
-    if (isDisputed && due.amount === 0) return { do: 'nothing', because: 'disputed' };
+    if (isDisputed && books.budget === 0) return { do: 'nothing', because: 'disputed' };
     if (ids.length > 0 || !canRetry) {
       const dispute = isDisputed && money.dispute ? [money.dispute.id] : [];
       return { do: 'decide', about: [...ids, ...dispute], checkFirst };

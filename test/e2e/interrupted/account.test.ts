@@ -5,7 +5,7 @@ import { loseRows } from '../../support/records.ts';
 import { resetToStart } from '../../support/reset.ts';
 import { shortTimeoutStack } from '../../support/stack.ts';
 import type { RunningStack } from '../../support/stack.ts';
-import { placeWithFault, SOLD_OUT } from '../../support/stuck-money.ts';
+import { placeWithFault, REJECTS, SOLD_OUT } from '../../support/stuck-money.ts';
 import type { StuckOrder } from '../../support/stuck-money.ts';
 import { until } from '../../support/until.ts';
 import { startReceiver } from '../../webhooks/support.ts';
@@ -249,6 +249,43 @@ describe('the account of an order of $45', () => {
     });
   });
 
+  describe('with a hold that a dashboard refund is no part of', () => {
+    it('is sent by a lift that does not name that again', async () => {
+      const refund = await order.stickRefund();
+      await order.atProvider('refunds', { amount: 700 });
+      await untilNext(refund, 'decide');
+      await refund.act('resolve', { inAdditionTo: (await refund.read()).stoppedBy });
+      await stack.payment.faults([]);
+
+      await refund.act('retry', { liftHold: true });
+
+      await refund.until('succeeded');
+      assert.deepEqual(await order.paid(), [700, 1_000]);
+    });
+
+    it('takes a payment outside while that is pending', async () => {
+      const refund = await order.stickRefund();
+      await refund.act('resolve');
+      await order.atProvider('refunds', { amount: 1_000, ...PENDING });
+      await untilNext(refund, 'wait pending');
+      const { refunds: inAdditionTo, amountDue: amount } = (await debtOf(refund)).stop!;
+
+      await refund.act('resolve', { ...OUTSIDE, inAdditionTo, amount });
+
+      assert.equal((await order.read()).amountByOperator, 1_000);
+    });
+  });
+
+  it('keeps no operator’s text of money that a redacted order turns out to have kept', async () => {
+    order = await placeWithFault(stack, SOLD_OUT, { ...REJECTS, orderId: order.orderId });
+    assert.equal((await redact()).status, 200);
+    await order.atProvider('refund-result', { status: 'failed' });
+
+    await order.act('resolve', { ...OUTSIDE, who: 'Ada L', why: 'to Bob’s account' });
+
+    assert.doesNotMatch(JSON.stringify(await order.read()), /Ada L|Bob/);
+  });
+
   describe('with a stuck refund', () => {
     it('names a later refund in its retry, and then in its hold', async () => {
       const refund = await order.stickRefund();
@@ -331,6 +368,15 @@ describe('the account of an order of $45', () => {
       await failed.act('decide', { paidBy: 'about' in next && next.about }, 200);
 
       assert.equal((await debtOf(failed)).left, 600);
+    });
+
+    it('owes nothing if its repeat has paid it, although less than that is left of the charge', async () => {
+      const failed = await failedRefund(3_000);
+      const { refundId } = await order.refund({ amount: 3_000 });
+
+      await failed.act('decide', { paidBy: [refundId] }, 200);
+
+      assert.deepEqual((await debtOf(failed)).next, { do: 'nothing', because: 'replaced' });
     });
 
     it('is replaced once, by its own amount, and then takes no payment outside', async () => {
