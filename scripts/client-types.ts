@@ -4,6 +4,7 @@ import '../src/api/schemas/documents.ts';
 import { ListQuery } from '../src/api/schemas/list-query.ts';
 import { PlaceOrderBody } from '../src/api/schemas/place-order.ts';
 import { RefundBody } from '../src/api/schemas/refund.ts';
+import { DOUBTS } from '../src/domain/account/index.ts';
 import { PlacedRefundSchema } from '../src/orders/document-schemas.ts';
 import { EVENT_TYPES } from '../src/webhooks/endpoints.ts';
 
@@ -22,6 +23,19 @@ interface Schema {
 /** OpenAPI has one object with optional fields, for the sake of client generators. */
 const NEXT_ACTION =
   "{ readonly type: 'redirect'; readonly url: string } | { readonly type: 'redirect'; readonly url: string; readonly clientSecret: string } | { readonly type: 'client_secret'; readonly clientSecret: string }";
+
+/** The same for a debt's `next`. */
+const CHECKED = 'readonly checkFirst: readonly string[]';
+const DOUBT = `readonly doubt?: ${DOUBTS.map((one) => `'${one}'`).join(' | ')}`;
+const PAYABLE = `${CHECKED}; readonly amount: number; readonly way: 'dashboard' | 'refund' | 'outside'; ${DOUBT}`;
+const NEXT = [
+  `{ readonly do: 'nothing'; readonly because: 'paid' | 'disputed' | 'replaced' | 'withdrawn'; ${DOUBT} }`,
+  "{ readonly do: 'wait'; readonly because: 'call' | 'read' | 'pending' }",
+  `{ readonly do: 'retry'; ${CHECKED} }`,
+  `{ readonly do: 'decide'; readonly about: readonly string[]; ${CHECKED} }`,
+  `{ readonly do: 'pay'; ${PAYABLE} }`,
+  `{ readonly do: 'taken-on'; readonly who: string; readonly at: string; ${PAYABLE} }`,
+].join(' | ');
 
 /** Beyond this, an enum is a lookup table, such as the currencies, which the API takes in any case. */
 const MAX_LITERALS = 20;
@@ -43,6 +57,7 @@ function typeOf(schema: Schema | true | undefined): string {
   const { properties, required = [], additionalProperties } = schema;
   if (properties === undefined) return `Readonly<Record<string, ${typeOf(additionalProperties)}>>`;
   if ('clientSecret' in properties) return NEXT_ACTION;
+  if ('checkFirst' in properties) return NEXT;
   const fields = Object.entries(properties).map(([name, field]) => {
     const description = field.description ?? field.anyOf?.[0]?.description;
     const comment = description === undefined ? '' : `/** ${description} */\n`;

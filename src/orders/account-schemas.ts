@@ -3,6 +3,7 @@ import { Type } from 'typebox';
 import {
   DEBT_ACTIONS,
   DEBT_STATES,
+  DOUBTS,
   MONEY_ACTIONS,
   OVERPAID_CAUSES,
 } from '../domain/account/index.ts';
@@ -47,8 +48,8 @@ const NextSchema = Type.Unsafe<Next>(
       checkFirst: Type.Optional(ids('The later refunds that name no debt, and may be this money.')),
       doubt: Type.Optional(
         word(
-          ['call', 'read', 'charge'],
-          'Check the provider first: a call got no response, the payment could not be read, or no charge is known.',
+          DOUBTS,
+          'Check the provider first: a call got no response, the payment could not be read, no charge is known, or staff have captured a part.',
         ),
       ),
       who: Type.Optional(Type.String({ description: 'With `taken-on`: the operator’s name.' })),

@@ -2,8 +2,8 @@ import { documentOfRow } from '../orders/documents.ts';
 import type { RefundDocument, TemporalUi } from '../orders/documents.ts';
 import { documentOfRefund } from '../orders/refund-documents.ts';
 import {
-  orderColumns,
   refundsIn,
+  selectOrder,
   snapshotColumns,
   toOrderRow,
   withPayment,
@@ -65,9 +65,8 @@ async function refundOfSnapshot(
   snapshot: Columns,
 ): Promise<RefundDocument> {
   const refund = toRefundRow(snapshot);
-  const sql = `select ${orderColumns(limits)} from orders o where o.order_id = $1`;
   const isStuck = moneyStepOf(refund)?.state === 'stuck';
-  const [row] = isStuck ? await query<Columns>(sql, [refund.input.orderId]) : [];
+  const [row] = isStuck ? await query<Columns>(selectOrder(limits), [refund.input.orderId]) : [];
   if (row === undefined) return documentOfRefund(ui, refund);
   const refunds = refundsIn(row).map((one) => (one.id === refund.id ? refund : one));
   return documentOfRefund(ui, refund, withPayment(toOrderRow(row), refunds, paymentIn(snapshot)));

@@ -14,6 +14,8 @@ import { openPool } from '../support/postgres.ts';
 import { proxyTo } from '../support/proxy-to.ts';
 import { forgetKey } from '../support/records.ts';
 import { sharedTemporal } from '../support/temporal.ts';
+import { reported } from '../support/reported-refund.ts';
+import { insertRefund } from '../webhooks/support.ts';
 import { until } from '../support/until.ts';
 import { as, BODIES, operationsOf, schemesOf, validRequest } from './openapi-requests.ts';
 import type { Operation } from './openapi-requests.ts';
@@ -103,7 +105,7 @@ describe('/openapi.json', () => {
   it('gives each kind of operation its access rule', () => {
     const expected = ({ operationId, path, tags }: Operation): string[] => {
       if (tags?.includes('server')) return [];
-      if (/\/(?:retry|resolve)$/.test(path)) return ['operator'];
+      if (/\/(?:retry|resolve|withdraw|decide|acknowledge)$/.test(path)) return ['operator'];
       const isForTenants = operationId === 'placeOrder' || path.startsWith('/webhook-endpoints');
       return isForTenants ? ['bearer'] : ['bearer', 'operator'];
     };
@@ -318,6 +320,37 @@ describe('/openapi.json', () => {
       'card-data-refused': () => sendBody(id, { why: '4242 4242 4242 4242' }),
       'refund-not-stuck': () => send(id),
     });
+    /** A stuck refund of an order that someone has refunded in full at the provider. */
+    async function besideFullRefund() {
+      const { headers, json } = await outcome({});
+      const { location: url = '' } = (
+        await api.post({
+          url: `${headers['location']!}/refunds`,
+          body: { amount: REFUND_AMOUNTS.stuck },
+          headers: { prefer: 'respond-async' },
+        })
+      ).headers;
+      await until(async () => (await api.get(url)).json['needsAttention'] === true);
+      const whole = reported(A_BODY.amount, { createdAt: new Date().toISOString() });
+      await api.database.pool.query(
+        `insert into order_payments values ($1, $2, '{}', false, '[]', 0, '{}')`,
+        [
+          json['orderId'],
+          { version: 1, amountCharged: A_BODY.amount, providerRefunds: [whole], dispute: null },
+        ],
+      );
+      return { url, inAdditionTo: [whole.id] };
+    }
+    async function besideOlderProcess(act: () => Promise<ApiResponse>): Promise<ApiResponse> {
+      const older = await api.database.pool.connect();
+      await older.query(`set application_name = 'order-saga worker 0.8.0'`);
+      try {
+        return await act();
+      } finally {
+        await older.query('reset application_name');
+        older.release();
+      }
+    }
     /** Sends a request to an API with other payment settings. */
     const withSettings = async (
       env: Record<string, string>,
@@ -452,15 +485,58 @@ describe('/openapi.json', () => {
             restock: true,
             items: [{ sku: 'DEFAULT', quantity: 1 }],
           }),
+        'refund-not-owed': () => sendBody('refundOrder', { replaces: `REF-${'0'.repeat(32)}` }),
         'refund-failed': () => sendBody('refundOrder', { amount: REFUND_AMOUNTS.rejected }),
         'refunds-not-supported': () =>
           withSettings({}, async (other) =>
             other.inject(valid('refundOrder', (await other.post()).headers['location'])),
           ),
       },
-      retryRefund: refundProblems('retryRefund'),
+      retryRefund: {
+        ...refundProblems('retryRefund'),
+        'retry-refused': async () => {
+          const { url, inAdditionTo } = await besideFullRefund();
+          return api.post({
+            url: `${url}/retry`,
+            token: 'token-ops',
+            body: { why: 'test', inAdditionTo },
+          });
+        },
+      },
+      withdrawRefund: {
+        'card-data-refused': () => sendBody('withdrawRefund', { why: '4242 4242 4242 4242' }),
+        'refund-not-owed': () => send('withdrawRefund'),
+        'refund-not-stuck': async () => {
+          const { headers } = await outcome({});
+          const id = await insertRefund(
+            api.database.pool,
+            'tenant-a',
+            headers['location']!.replace('/orders/', ''),
+            {
+              status: 'processing',
+            },
+          );
+          return send('withdrawRefund', { url: `${headers['location']!}/refunds/${id}/withdraw` });
+        },
+        'upgrade-in-progress': () => besideOlderProcess(() => send('withdrawRefund')),
+      },
+      decideRefund: {
+        'card-data-refused': () => sendBody('decideRefund', { why: '4242 4242 4242 4242' }),
+        'refund-not-owed': () => send('decideRefund'),
+      },
+      acknowledgeOrder: {
+        'card-data-refused': () => sendBody('acknowledgeOrder', { why: '4242 4242 4242 4242' }),
+        'order-not-overpaid': () => send('acknowledgeOrder'),
+      },
       resolveRefund: {
         ...refundProblems('resolveRefund'),
+        'upgrade-in-progress': async () => {
+          const { url, inAdditionTo } = await besideFullRefund();
+          const body = { why: 'test', inAdditionTo };
+          return besideOlderProcess(() =>
+            api.post({ url: `${url}/resolve`, token: 'token-ops', body }),
+          );
+        },
         'paid-outside-refused': () =>
           sendBody('resolveRefund', { step: 'restock', why: 'test', paidOutside: true }),
       },

@@ -115,7 +115,14 @@ describe('redaction', () => {
     const searches = [MARK, `${MARK}-value`, `${MARK}-KEY`].map((text) => `/orders?search=${text}`);
     for (const url of searches) assert.ok((await api.get(url)).body.includes(orderId), url);
     assert.deepEqual(await tablesWithMark(), [
-      ...['claims', 'operator_actions', 'order_payments', 'order_refunds', 'order_search'],
+      ...[
+        'claims',
+        'money_actions',
+        'operator_actions',
+        'order_payments',
+        'order_refunds',
+        'order_search',
+      ],
       ...['orders', 'persistent_calls', 'webhook_deliveries', 'webhook_events'],
     ]);
     const before = (await api.get(`/orders/${orderId}`)).json;

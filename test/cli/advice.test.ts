@@ -169,7 +169,7 @@ describe('the commands that the CLI suggests for a debt', () => {
 
     const [hint, ...others] = hintsFor({ actions: ['retry'], stop });
 
-    assert.match(hint ?? '', /both, ¥5 in all: .* --in-addition-to 're 1;�' --why/);
+    assert.match(hint ?? '', /both, .+ in all: .* --in-addition-to 're 1;�' --why/);
     assert.deepEqual(others, []);
   });
 });

@@ -108,6 +108,11 @@ const CASES: readonly (readonly [string, () => Story, Record<string, string>])[]
     { 'own-1': 'pay 1000 dashboard doubt call' },
   ],
   [
+    'a promise during a dispute of a part',
+    () => confirmed().stuckRefund(1_000).dispute('lost', 300).resolveRefund(),
+    { 'own-1': 'taken-on 700 outside' },
+  ],
+  [
     'a promise, and a dispute of everything',
     () => confirmed().stuckRefund(1_000).resolveRefund().dispute('lost'),
     { 'own-1': 'nothing disputed' },

@@ -267,16 +267,15 @@ async function columnsOf(
      where table_schema = 'public'`,
   );
   assert.ok(columns.length > 10);
-  return Promise.all(
-    columns.map(async ({ table, column }) => {
-      const rows = await query<{ text: string | null }>(
-        stack,
-        database,
-        `select string_agg("${column}"::text, ' ') as text from "${table}"`,
-      );
-      return [`${database}.${table}.${column}`, rows[0]?.text ?? ''] as const;
-    }),
-  );
+  // Each query opens a connection, and there are about as many columns as Postgres allows connections.
+  return Array.fromAsync(columns, async ({ table, column }) => {
+    const rows = await query<{ text: string | null }>(
+      stack,
+      database,
+      `select string_agg("${column}"::text, ' ') as text from "${table}"`,
+    );
+    return [`${database}.${table}.${column}`, rows[0]?.text ?? ''] as const;
+  });
 }
 
 /** Returns the history, visibility record and description of every workflow. */

@@ -64,7 +64,11 @@ describe('the examples of the OpenAPI document', () => {
 
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
     for (const id of ['retryUndo', 'resolveUndo']) await execute(id, await stuckOrder());
-    for (const id of ['retryRefund', 'resolveRefund']) await execute(id, await stuckRefund());
+    for (const id of ['retryRefund', 'resolveRefund', 'withdrawRefund'])
+      await execute(id, await stuckRefund());
+    await execute('acknowledgeOrder', await overpaidOrder());
+    await stack.payment.faults([]);
+    await execute('decideRefund', await questionedRefund());
 
     // This tenant has no orders, so nothing is sent to the example's URL.
     const { out } = await command(stack.env, ['clients', 'add', `t-${randomUUID().slice(0, 8)}`]);
@@ -89,7 +93,8 @@ describe('the examples of the OpenAPI document', () => {
         ['content-type', 'application/json'],
         ...examples,
       ],
-      body: JSON.stringify(jsonOf(requestBody)?.example),
+      // An example cannot know the ID of a refund that it names.
+      body: JSON.stringify(jsonOf(requestBody)?.example)?.replace('re_3Nx', String(ids['later'])),
     });
     const text = await response.text();
     assert.ok(response.ok, `${operationId}: ${text}`);
@@ -111,6 +116,35 @@ describe('the examples of the OpenAPI document', () => {
     });
     await untilStuck(json);
     return json;
+  }
+
+  const atProvider = ({ orderId }: Ids, what: string, body: object) =>
+    stack.payment.json(`/demo/orders/${String(orderId)}/${what}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    });
+
+  async function overpaidOrder(): Promise<Ids> {
+    const refund = await stuckRefund();
+    const path = `/orders/${String(refund['orderId'])}`;
+    await stack.send(`${path}/refunds/${String(refund['refundId'])}/resolve`, {
+      token: 'ops-token',
+      body: { why: 'bank transfer', paidOutside: true },
+    });
+    await atProvider(refund, 'refunds', {});
+    await until(async () => 'overpaid' in (await stack.get(path)).json);
+    return refund;
+  }
+
+  /** A failed refund, and a later one. */
+  async function questionedRefund(): Promise<Ids> {
+    const { orderId } = (await stack.post(ORDER)).json;
+    const path = `/orders/${String(orderId)}/refunds`;
+    const refund = async (key: string) =>
+      (await stack.send(path, { body: { amount: 100 }, headers: { 'idempotency-key': key } })).json;
+    const failed = await refund('first');
+    await atProvider(failed, 'refund-result', { status: 'failed' });
+    return { ...failed, later: (await refund('second'))['refundId'] };
   }
 
   const untilStuck = ({ orderId }: Ids) =>

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { withView } from '../../src/domain/account/index.ts';
 import type { PaymentView } from '../../src/domain/payment-contract.ts';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import { createOrderLists } from '../../src/orders/store/order-lists.ts';
 import type { ListFilter, ListPosition } from '../../src/orders/store/order-lists.ts';
-import { createLogger } from '../../src/platform/logger.ts';
+import { createOrderReader } from '../../src/orders/store/orders.ts';
 import { migrate } from '../../src/platform/postgres/migrate.ts';
 import { migratorOf } from '../../src/saga/internal/index.ts';
 import { inTransaction } from '../../src/saga/postgres/index.ts';
@@ -15,7 +15,6 @@ import type { TestDatabase } from '../support/postgres.ts';
 import { reported } from '../support/reported-refund.ts';
 import { insertOrder, insertRefund } from '../webhooks/support.ts';
 
-const UI = { namespace: 'default', temporalUiUrl: undefined };
 const OPEN = { status: 'processing', decision: null };
 const DISPUTE = { id: 'du_1', status: 'needs_response', amount: 1_000, reason: 'fraudulent' };
 const SCHEMA_WITHOUT_CHANGE_TIMES = '31';
@@ -35,12 +34,18 @@ describe('the filter changedFrom', () => {
   const refund = (id: string, columns?: object) => insertRefund(database.pool, 'demo', id, columns);
   const update = (table: string, id: string, set: string) =>
     database.pool.query(`update ${table} set ${set} where order_id = $1`, [id]);
-  const mirror = () => createPaymentMirror(database.pool, LIMITS, UI, createLogger('t', 'silent'));
 
+  /** Stores a read of the payment with the columns that every schema has. */
   async function show(id: string, fields: Partial<PaymentView>): Promise<void> {
-    const view = { state: 'charged', amountCharged: 1_000, providerRefunds: [], dispute: null };
-    const before = (await mirror().store.read(id))!;
-    await mirror().add(before, { ...view, version: (version += 1), ...fields });
+    const paid = { state: 'charged', amountCharged: 1_000, providerRefunds: [], dispute: null };
+    const view = { ...paid, version: (version += 1), ...fields };
+    const { seenAt } = withView(null, { view, followsCompensation: false }, await now());
+    await database.pool.query(
+      `insert into order_payments (order_id, view, seen_at, follows_compensation, settlements, owed_minor, announced)
+       values ($1, $2, $3, false, '[]', 0, '{}')
+       on conflict (order_id) do update set view = $2, seen_at = $3 || order_payments.seen_at`,
+      [id, view, seenAt],
+    );
   }
 
   /** A time after all earlier changes. A `Date` has no microseconds, so this waits for the next millisecond. */
@@ -150,7 +155,10 @@ describe('the filter changedFrom', () => {
       await update(table, id, `checked_at = now(), step_notes = '{}', updated_at = updated_at`);
 
     assert.deepEqual(await list(from), []);
-    assert.deepEqual((await mirror().store.read(id))?.order.updatedAt, second(0));
+    assert.deepEqual(
+      (await createOrderReader(database.pool, LIMITS).readOfAnyTenant(id))?.updatedAt,
+      second(0),
+    );
   });
 
   it('stores nothing for an order that ends within a minute', async () => {

@@ -233,6 +233,7 @@ const OF_ALL_TENANTS = [
   'resultOf',
   'afterCommitListener',
   'purge',
+  'readMany',
   'countByStatus',
   'countByAttention',
   'plannedSteps',

@@ -193,8 +193,9 @@ describe('webhooks in Postgres:', () => {
 
       const orderId = await order({
         reference: text,
-        description: text,
-        metadata: { [text]: text.repeat(50_000) },
+        // The search index folds metadata letter by letter, which takes seconds at this size. The API allows far less.
+        description: text.repeat(50_000),
+        metadata: { [text]: text },
         amount_minor_64: Number.MAX_SAFE_INTEGER,
         steps: [{ name: 'custom#points', lastError: text, details: { details: { deep } } }],
       });

@@ -22,7 +22,7 @@ const WAITS: Readonly<Record<NextTo<'wait'>['because'], string>> = {
   pending: "Pay nothing: the provider's refund is pending.",
 };
 
-const DOUBTS: Readonly<Record<Doubt, string>> = {
+const DOUBTS: Readonly<Record<Exclude<Doubt, 'capture'>, string>> = {
   call: 'Check the provider first: a call may have refunded it. Once the payment service is healthy, look for such a refund, even a pending one, and for a dispute. Subtract what they have returned.',
   read: 'Check the provider first: its refunds and disputes could not be read. Subtract what they have returned.',
   charge:
@@ -64,7 +64,8 @@ export function warningOf(debt: Debt, currency: string): string | undefined {
     (next.do === 'nothing' && next.because === 'paid') ||
     (next.do !== 'decide' &&
       'checkFirst' in next &&
-      checksOf(next).length === 0 &&
+      next.checkFirst.length === 0 &&
+      !('doubt' in next) &&
       (next.do === 'retry' || next.amount === debt.amount));
   if (isPlain) return undefined;
   return inWords(
@@ -92,14 +93,19 @@ function inWords(
     case 'decide':
       return [decideWords(debt, next, money), ...checksOf(next)].join(' ');
     case 'pay':
-      // Only a partial capture is paid in the dashboard without a hold.
-      if (debt.state === 'stuck' && next.way === 'dashboard')
-        return partialCaptureAdvice({ amountCharged: next.amount, currency }, false);
+      if (next.doubt === 'capture') return captureWords(debt, next, currency);
       return [...checksOf(next), payWords(debt, next, money)].join(' ');
     case 'taken-on':
+      if (next.doubt === 'capture') return captureWords(debt, next, currency);
       return [...checksOf(next), takenOn(next, money)].join(' ');
   }
 }
+
+const captureWords = (
+  { state }: Debt,
+  { amount }: NextTo<'pay' | 'taken-on'>,
+  currency: string,
+): string => partialCaptureAdvice({ amountCharged: amount, currency }, state === 'closed');
 
 function nothingWords({ refundId, paidBy }: Debt, { because, doubt }: NextTo<'nothing'>): string {
   if (refundId === undefined && because === 'paid' && paidBy.length === 0)
@@ -112,7 +118,7 @@ function nothingWords({ refundId, paidBy }: Debt, { because, doubt }: NextTo<'no
 function checksOf(next: Extract<Next, { checkFirst: unknown }>): string[] {
   const doubt = 'doubt' in next ? next.doubt : undefined;
   return [
-    ...(doubt ? [DOUBTS[doubt]] : []),
+    ...(doubt && doubt !== 'capture' ? [DOUBTS[doubt]] : []),
     ...(next.checkFirst.length > 0 ? [laterRefundsWords(next.checkFirst)] : []),
   ];
 }

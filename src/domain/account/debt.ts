@@ -44,8 +44,12 @@ export interface DebtPayment {
   readonly amount: number;
 }
 
-/** Why the order may not know of money that has gone back: a call got no response, a read failed, or no charge is known. */
-export type Doubt = 'call' | 'read' | 'charge';
+/**
+ * Why the order may not know of money that has gone back: a call got no response, a read failed, no charge is known, or
+ * staff have captured a part at the provider.
+ */
+export const DOUBTS = ['call', 'read', 'charge', 'capture'] as const;
+export type Doubt = (typeof DOUBTS)[number];
 
 /** The later refunds that name no debt. One of them may be meant as this money. */
 interface Checked {

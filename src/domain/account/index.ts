@@ -1,7 +1,7 @@
 /** The rules of an order's money. Other folders import only this file. */
 export { accountOf } from './account.ts';
 export type { Account } from './account.ts';
-export { DEBT_ACTIONS, DEBT_STATES } from './debt.ts';
+export { DEBT_ACTIONS, DEBT_STATES, DOUBTS } from './debt.ts';
 export type { Debt, DebtAction, DebtPayment, Next } from './debt.ts';
 export {
   instructionOf,

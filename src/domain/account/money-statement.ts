@@ -235,11 +235,13 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
   const money = (amount: number): string => formatMoney(amount, order.currency);
   const { amountRefunded = 0, amountByOperator = 0, debts = [] } = order;
   const refunded = amountRefunded - amountByOperator;
-  const doubtful = debts.flatMap(({ state, next }) =>
-    state === 'closed' && 'amount' in next && next.doubt === 'call' ? next : [],
+  const promised = debts.flatMap(({ state, next }) =>
+    state === 'closed' && 'amount' in next ? next : [],
   );
-  const inDoubt = Math.min(amountByOperator, totalOf(doubtful));
-  const byOperator = amountByOperator - inDoubt;
+  // What a dispute has left to an operator is no part of `amountByOperator`.
+  const unseen = Math.max(amountByOperator, totalOf(promised));
+  const inDoubt = totalOf(promised.filter(({ doubt }) => doubt === 'call'));
+  const byOperator = unseen - inDoubt;
   if (refunded >= order.amount) return `Refunded ${money(order.amount)}`;
   return [
     `Charged ${money(order.amount)}`,

@@ -82,7 +82,7 @@ function whileStuck(books: Books, step: StepRecord): State {
     }
     if (partialCapture) {
       const amount = partialCapture.amountCharged;
-      return { do: 'pay', amount, way: 'dashboard', checkFirst: [], doubt: 'read' };
+      return { do: 'pay', amount, way: 'dashboard', checkFirst: [], doubt: 'capture' };
     }
     if (isPending) return WAIT_FOR_PROVIDER;
     if (isDisputed && left === 0) return nothingLeft(books);
@@ -127,7 +127,7 @@ function afterEnd(books: Books, step: StepRecord, covers: readonly Cover[], amou
     Boolean(record?.view.amountCharged) ||
     ['voided', 'declined'].includes(record?.view.state ?? '');
   if (compensation && !isKnown) {
-    const doubt = order.partialCapture ? 'read' : 'charge';
+    const doubt = order.partialCapture ? 'capture' : 'charge';
     return takenOn({ ...books, budget: amount }, { ...compensation, byOperator: amount }, doubt);
   }
   const last = covers.findLast(({ byOperator }) => byOperator > 0);

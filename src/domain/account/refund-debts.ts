@@ -1,4 +1,5 @@
 /** The debt of an own refund that has not failed. */
+import { amountDisputed } from '../dispute.ts';
 import { draw, laterRefunds, nothingLeft, takenOn } from './books.ts';
 import type { Books } from './books.ts';
 import { actionsOf, doubtField, paymentsOf } from './debt.ts';
@@ -52,8 +53,22 @@ function afterResolve(books: Books, own: OwnRefund, cover: Cover): Next {
     return takenOn(books, cover, doubt, laterRefunds(books, own.createdAt));
   }
   if (isPending) return WAIT_FOR_PROVIDER;
-  if (dispute === 'stands') return { do: 'nothing', because: 'disputed' };
+  if (dispute === 'stands') {
+    const rest = { ...cover, byOperator: beyondDispute(books, cover) };
+    return takenOn(books, rest, undefined, laterRefunds(books, own.createdAt));
+  }
   return linked ? PAID : nothingLeft(books);
+}
+
+/** A resolve of $10 on an operator's word follows a dispute as a whole. If that is of $3, its operator pays the other $7. */
+function beyondDispute({ money }: Books, cover: Cover): number {
+  const all = [...money.covers.refunds.values()];
+  const counted = all
+    .slice(0, all.indexOf(cover) + 1)
+    .reduce((sum, { disputed = 0 }) => sum + disputed, 0);
+  return cover.parts
+    ? 0
+    : Math.min(cover.disputed ?? 0, Math.max(0, counted - amountDisputed(money.dispute)));
 }
 
 function stuckDebt(books: Books, own: OwnRefund): Debt {

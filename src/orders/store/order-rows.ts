@@ -101,7 +101,11 @@ export const orderColumns = (limits: Limits): string =>
   `${ownColumns(limits)}, ${PAYMENT_OF_ORDER} as payment, (${REFUNDS}) as refunds, ${attentionList(limits)} as attention,
     case when o.decision = 'undo' then ${holdOf('o.order_id')} end as hold, ${MONEY_ACTIONS_OF_ORDER} as money_actions`;
 
-/** The same for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
+/** Reads the `OrderRow` of any tenant's order, whose ID is $1. */
+export const selectOrder = (limits: Limits): string =>
+  `select ${orderColumns(limits)} from orders o where o.order_id = $1`;
+
+/** The select list for a copy of the row from before the order had refunds, without `payment`. @param at the SQL of the copy's time. */
 export const snapshotColumns = (limits: Limits, at: string): string =>
   `${ownColumns(limits)}, ${attentionOfOrder(limits, at)} as attention`;
 

@@ -53,7 +53,10 @@ export function createOrderSearch(pool: pg.Pool, list: ListSql) {
     const ids: string[] = [];
     for (const spelling of spellingsOf(text)) {
       try {
-        ids.push(...(await find(spelling, listValues)), ...(await ordersOfRefund(pool, spelling)));
+        ids.push(
+          ...(await find(spelling, listValues)),
+          ...(await ordersOfRefund(pool, spelling, listValues[0])),
+        );
       } catch (error) {
         if ((error as { code?: string }).code !== UNTRANSLATABLE) throw error;
       }

@@ -11,7 +11,13 @@ import {
   MONEY_KEPT,
   orderWaitMs,
 } from './attention.ts';
-import { orderColumns, REQUEST_COLUMNS, toOrderRequest, toOrderRow } from './order-rows.ts';
+import {
+  orderColumns,
+  REQUEST_COLUMNS,
+  selectOrder,
+  toOrderRequest,
+  toOrderRow,
+} from './order-rows.ts';
 import type { OrderRequest, OrderRow } from './order-rows.ts';
 import { NEVER_DUE } from './payments.ts';
 
@@ -41,7 +47,7 @@ export type OrderReader = ReturnType<typeof createOrderReader>;
 
 /** Reads orders. Only the saga's store writes them. */
 export function createOrderReader(pool: pg.Pool, limits: Limits) {
-  const readOne = `select ${orderColumns(limits)} from orders o where o.order_id = $1`;
+  const readOne = selectOrder(limits);
   const readMany = `select ${orderColumns(limits)} from orders o where o.order_id = any($1)`;
   const first = async (sql: string, values: unknown[]): Promise<OrderRow | undefined> =>
     (await pool.query<Columns>(prepared(sql, values))).rows.map(toOrderRow)[0];

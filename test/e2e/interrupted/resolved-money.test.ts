@@ -125,7 +125,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
   }
 
   describe('with a stuck refund of 1000', () => {
-    it('follows the refund that was pending at the resolve', async () => {
+    it('stays held while the refund of its call is pending, and is due if that fails', async () => {
       await stickRefund(SLOW, { fault: 'drop-after' });
       // A rejection ends the attempts. One in flight would hold the resolve, which then has another warning.
       await stack.payment.faults([{ operation: 'refund', ...REJECTS }]);
@@ -133,11 +133,12 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await until(async () => (await refund()).steps[0]?.lastError?.includes('422') === true);
       await assertRefused(/is pending at the provider/);
 
-      assert.match(await resolve(), /is pending at the provider/);
+      assert.match(String((await act('resolve')).json['warning']), /is held.*refund is pending/);
       assert.deepEqual([(await order()).amountPending, await refundable()], [1_000, 2_000]);
 
       await atProvider('refund-result', FAILED);
-      await assertOwedAgain();
+      await until(async () => (await refund()).steps[0]?.hold?.amountDue === 1_000);
+      assert.deepEqual([(await refund()).status, await refundable()], ['pending', 2_000]);
     });
 
     it('counts once after paidOutside if its call lands late, and is owed again if that fails', async () => {
@@ -153,11 +154,9 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await untilRefund('failed');
       assert.deepEqual([(await order()).amountRefunded, await refundable()], [0, 3_000]);
       await assertExplained(/its call has also made the refund .*failed/);
+      assert.match(await statusText(), /Ask the operator of the resolve whether they have paid/);
       await resolve(OUTSIDE);
-      assert.match(
-        await statusText(),
-        /Ask the operator of the earlier resolve what they have paid/,
-      );
+      assert.equal((await order()).amountRefunded, 1_000);
     });
 
     it('neither shows nor audits a resolve as paid until the provider has its refund', async () => {
@@ -189,13 +188,13 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await resolveBySignal();
       assert.match(
         await statusText(),
-        /Pay only what they are still owed.*\$5.00 left to an operator/s,
+        /took on \$5.00 .*outside the provider.*\$5.00 left to an operator/s,
       );
 
       await atProvider('dispute', { status: 'won' });
 
       await untilRefund('failed');
-      assert.match(await statusText(), /what they have paid during the dispute/);
+      assert.match(await statusText(), /Ask the operator of the resolve whether they have paid/);
     });
 
     it('follows the dispute that was open at the resolve', async () => {
@@ -203,7 +202,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await atProvider('dispute', { notify: false });
       await assertRefused(/is disputed/);
 
-      assert.match(await resolve(), /is disputed/);
+      assert.match(await resolve(), /^Pay nothing: .* in a dispute/);
       assert.match(
         (await cli('status', orderId)).out,
         /Pay nothing: .* in a dispute[^]*Charged \$30.00, dispute/,
@@ -239,9 +238,9 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       const { json } = await requestRefund(1_000, 'wait=60');
 
-      const says = new RegExp(`later refund ${String(json['refundId'])} may have replaced`);
+      const says = new RegExp(`Decide whether ${String(json['refundId'])} paid`);
       assert.match((await cli('list-refunds', orderId)).out, says);
-      assert.match(await resolve(OUTSIDE), says);
+      await assertRefused(says);
     });
 
     it('links a refund from the dashboard with the first of two resolves', async () => {
@@ -250,24 +249,27 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await stickAnother();
       await atProvider('refunds', { amount: 1_000 });
 
-      assert.match(await resolve(), /has made this refund/);
+      assert.match(await resolve(), /the provider has refunded it/);
       path = older;
       assert.match(String((await act('resolve')).json['warning']), /The call is held/);
       assert.equal((await refund()).steps[0]?.hold?.amountDue, 1_000);
-      assert.match(await resolve(OUTSIDE), /counts for another refund/);
+      assert.match(await resolve(OUTSIDE), /later refund REF-\w+ is this money. Pay \$10.00 now/);
 
       assert.equal((await refund()).providerRefundId, undefined);
     });
 
-    for (const [amount, says] of [
-      [1_000, /Pay only if the customer is owed both/],
-      [2_500, /Only \$5.00 of the charge remains/],
+    for (const [amount, due] of [
+      [1_000, 1_000],
+      [2_500, 500],
     ] as const) {
-      it(`warns of a payment outside beside a refund of ${amount} from the dashboard`, async () => {
+      it(`takes ${due} outside only in addition to a refund of ${amount} from the dashboard`, async () => {
         await stickRefund();
         await atProvider('refunds', { amount });
 
-        assert.match(await resolve(OUTSIDE), says);
+        await assertRefused(/has paid this refund as re_/);
+        await resolve({ ...OUTSIDE, inAdditionTo: (await refund()).stoppedBy, amount: due });
+
+        assert.equal((await order()).amountByOperator, due);
       });
     }
 
@@ -278,16 +280,13 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await until(
         async () => (await refund()).steps[0]?.lastError?.startsWith('Not sent') === true,
       );
-      assert.match((await cli('list-refunds', orderId)).out, /If that is this refund’s money/);
+      assert.match((await cli('list-refunds', orderId)).out, /If re_\w+ is this refund’s money/);
 
       await atProvider('refund-result', FAILED);
 
       await until(async () => (await refund()).warning === undefined);
-      assert.doesNotMatch(
-        (await cli('list-refunds', orderId)).out,
-        /If that is this refund’s money/,
-      );
-      assert.match(await resolve(OUTSIDE), /refund re_\w+ of this amount has failed/);
+      assert.doesNotMatch((await cli('list-refunds', orderId)).out, /is this refund’s money/);
+      assert.equal(await resolve(OUTSIDE), '');
     });
 
     it('never links a payment outside, and reports a total above the charge', async () => {
@@ -386,13 +385,13 @@ describe('the money of an order of 3000 after a person steps in', () => {
     assert.equal((await requestRefund(1_000, 'wait=60')).status, 201);
   });
 
-  it('does not settle a failed refund that no longer fits the remainder', async () => {
+  it('does not settle a failed refund that a later one may have paid', async () => {
     await place({});
     path = `/orders/${orderId}/refunds/${String((await requestRefund(1_000, 'wait=60')).json['refundId'])}`;
     await atProvider('refund-result', FAILED);
     await atProvider('refunds', { amount: 2_500, notify: false });
 
-    await assertRefused(/only \$5.00 remains/);
+    await assertRefused(/Decide whether re_\w+ paid the \$5.00/);
     await assertRefused(/returns no money/, { step: 'restock' });
   });
 
@@ -467,7 +466,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
   });
 
   describe('that is sold out', () => {
-    it('asks for a payment outside only if nobody has made it', async () => {
+    it('says who has taken on a payment outside', async () => {
       await place(SOLD_OUT);
       await atProvider('refund-result', FAILED);
       await untilKept(3_000);
@@ -476,7 +475,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       assert.match(
         await statusText(),
-        /Pay \$30.00 now, outside the provider, unless someone already has: check/,
+        /ops took on \$30.00 .*outside the provider. Nobody else pays/,
       );
       assert.equal(await auditDifferences(), '');
     });
@@ -496,13 +495,13 @@ describe('the money of an order of 3000 after a person steps in', () => {
     it('returns 2500 outside during a dispute of 500, and the 500 after a win', async () => {
       await place(SOLD_OUT, REJECTS);
       await atProvider('dispute', { amount: 500 });
-      await until(async () => /leaves \$25.00 owed.*paid outside/.test(await statusText()));
+      await until(async () => /paid outside.*the \$25.00 that is left/.test(await statusText()));
 
-      assert.match(await resolve(OUTSIDE), /is disputed.*still holds \$25.00/);
+      assert.match(await resolve(OUTSIDE), /^Pay \$25.00 now, outside/);
 
       assert.match(
         await statusText(),
-        /Pay \$25.00 now, outside.*taken back \$5.00.*Do not return that amount/s,
+        /took on \$25.00 .*outside.*taken back \$5.00.*Do not return that amount/s,
       );
       await atProvider('dispute', { status: 'won' });
       await untilKept(500);
@@ -538,7 +537,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await place(SOLD_OUT, REJECTS);
       await atProvider('dispute', { amount: 1_000, status: 'lost' });
 
-      assert.match(await resolve(OUTSIDE), /still holds \$20.00/);
+      assert.match(await resolve(OUTSIDE), /^Pay \$20.00 now, outside/);
 
       await assertExplained();
     });

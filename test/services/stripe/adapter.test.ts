@@ -459,7 +459,7 @@ describe('the payment service in Stripe mode', () => {
       assert.deepEqual(stripe.moneyOf(order), { ...PAID, refunded: 300 });
     });
 
-    it('keeps its key and its amount after a stored 500, and needs an operator after 23 hours', async () => {
+    it('keeps its key after a stored 500, and needs an operator after 23 hours', async () => {
       await service.charge(order);
       stripe.fail('refund', 'error-before');
       assert.equal((await service.refund(order, 700)).status, 503);
@@ -470,8 +470,8 @@ describe('the payment service in Stripe mode', () => {
       stripe.expireKeys();
 
       assert.equal(await summaryOf(service.refund(order, 700)), '422 refund-needs-operator');
-      assert.equal(await summaryOf(service.refund(order, 700, 'second')), '422 refund-failed');
       assert.deepEqual([requests('refund').length, keysOf('refund').size], [2, 1]);
+      assert.equal(await summaryOf(service.refund(order, 700, 'second')), '201 succeeded');
     });
 
     it('frees its amount if Stripe rejects it, and stays failed', async () => {
