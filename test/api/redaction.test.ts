@@ -139,7 +139,10 @@ describe('redaction', () => {
       redactedAt,
       steps,
     };
-    assert.deepEqual(redacted.json, { ...before, ...erased });
+    const withoutActor: unknown = JSON.parse(JSON.stringify(before), (field, value: unknown) =>
+      field === 'who' || field === 'why' ? '[redacted]' : value,
+    );
+    assert.deepEqual(redacted.json, { ...(withoutActor as object), ...erased });
     assert.equal(typeof redactedAt, 'string');
     for (const url of searches) assert.deepEqual((await api.get(url)).json['orders'], [], url);
     const shown = (await api.get(path)).json;

@@ -59,8 +59,18 @@ const ALLOWED_IN: Readonly<Partial<Record<Marker, readonly string[]>>> = {
     'workflows',
   ],
   paymentMethod: ['histories', 'orders.orders.payment_method', 'payment.idempotency_keys.request'],
-  who: ['histories', 'orders.operator_actions.who', 'orders.orders.steps'],
-  why: ['histories', 'orders.operator_actions.why', 'orders.orders.steps'],
+  who: [
+    'histories',
+    'orders.money_actions.who',
+    'orders.operator_actions.who',
+    'orders.orders.steps',
+  ],
+  why: [
+    'histories',
+    'orders.money_actions.why',
+    'orders.operator_actions.why',
+    'orders.orders.steps',
+  ],
   callKey: ['payment.charges.charge_key', 'payment.idempotency_keys.key'],
 };
 
