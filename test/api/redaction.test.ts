@@ -160,12 +160,14 @@ describe('redaction', () => {
     }
     assert.equal((await api.post(order)).body, placed.body);
     assert.equal((await api.post(refund)).body, refunded.body);
+    assert.deepEqual((await api.get(path)).json, shown);
     assert.equal((await api.post({ url: refund.url, body: { amount: 5 } })).status, 201);
+    const besideLaterRefund = (await api.get(path)).json;
     await loseRecord(api.stores, { ids: [placed.json['orderId'], refunded.json['refundId']] });
     assert.equal((await api.post(order)).body, placed.body);
 
     assert.deepEqual(await tablesWithMark(), []);
-    assert.deepEqual((await api.get(path)).json, shown);
+    assert.deepEqual((await api.get(path)).json, besideLaterRefund);
     assert.equal((await redact(orderId)).json['redactedAt'], redactedAt);
   });
 
