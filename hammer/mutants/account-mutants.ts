@@ -26,7 +26,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
   {
     name: 'a debt that forgets money paid outside',
     mistake: 'the provider knows of all that has gone back',
-    tests: stories('never returns more'),
+    tests: domain('a hold beside money that was paid outside'),
     edits: [
       {
         file: `${ACCOUNT}/held-resolves.ts`,
@@ -38,13 +38,13 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
   {
     name: 'a debt with a budget of its own',
     mistake: 'staff follow one instruction at a time',
-    tests: stories('never returns more'),
+    tests: domain('two retries that do not both fit'),
     edits: [{ file: `${ACCOUNT}/books.ts`, find: 'books.budget -= amount;', replace: '' }],
   },
   {
     name: 'a debt paid by a pending refund',
     mistake: 'a pending refund succeeds',
-    tests: domain('that a pending refund pays'),
+    tests: domain('keeps a hold until the pending refund'),
     edits: [{ file: `${ACCOUNT}/held-resolves.ts`, find: '!isPending && (', replace: '(' }],
   },
   {

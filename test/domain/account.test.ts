@@ -53,6 +53,17 @@ const CASES: readonly (readonly [string, () => Story, Record<string, string>])[]
     { 'own-1': 'decide' },
   ],
   [
+    'two retries that do not both fit',
+    () =>
+      confirmed()
+        .stuckRefund(1_000)
+        .stuckRefund(1_000)
+        .dashboardRefund(1_500)
+        .retryInAddition(1)
+        .retryInAddition(2),
+    { 'own-1': 'retry', 'own-2': 'decide' },
+  ],
+  [
     'a hold and a retry that do not both fit',
     () =>
       confirmed()
@@ -285,6 +296,13 @@ describe('what to do next', () => {
       ],
     );
     assert.deepEqual([exceeds?.actions, exceeds?.stop?.amountDue], [['resolve', 'withdraw'], 500]);
+  });
+
+  it('keeps a hold until the pending refund that pays it has succeeded', () => {
+    const story = confirmed().stuckRefund(1_000).holdRefund().dashboardRefund(1_000, 'pending');
+    assert.equal(story.own[0]?.state, 'stuck');
+
+    assert.equal(story.refundEnds('succeeded').own[0]?.state, 'resolved');
   });
 
   it('counts a hold and the refunds that pay it once', () => {
