@@ -94,7 +94,9 @@ describe('the examples of the OpenAPI document', () => {
         ...examples,
       ],
       // An example cannot know the ID of a refund that it names.
-      body: JSON.stringify(jsonOf(requestBody)?.example)?.replace('re_3Nx', String(ids['later'])),
+      body: JSON.stringify(jsonOf(requestBody)?.example, (_field, value: unknown) =>
+        value === 're_3Nx' ? String(ids['later']) : value,
+      ),
     });
     const text = await response.text();
     assert.ok(response.ok, `${operationId}: ${text}`);

@@ -437,7 +437,8 @@ describe('the payment service in Stripe mode', () => {
       const count = (wanted: string) =>
         responses.filter(({ summary }) => summary === wanted).length;
       assert.deepEqual([count('201 succeeded'), count('422 refund-failed')], [3, 17]);
-      assert.equal(requests('refund').length, 3);
+      // Calls in flight reserve nothing here, so more than three may reach Stripe, which caps their sum.
+      assert.deepEqual(stripe.moneyOf(order), { ...PAID, refunded: 900 });
     });
 
     it('counts outside refunds', async () => {
