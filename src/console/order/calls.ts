@@ -78,7 +78,7 @@ export const currentOf = (call: Call, facts: OrderFacts): Call | undefined =>
 export const lastResolveOf = ({ step }: Call): Omit<ActionDocument, 'action'> | undefined =>
   step.hold ?? step.interventions?.findLast(({ action }) => action === 'resolve');
 
-/** The retry that is under way. One that is rejected, held or stopped has ended. */
+/** The retry that is in flight. One that is rejected, held or stopped has ended. */
 export function openRetryOf({ isStuck, step, debt }: Call): ActionDocument | undefined {
   const last = step.interventions?.at(-1);
   const hasEnded = !isStuck || step.retryRejectedAt || step.hold || debt?.stop;

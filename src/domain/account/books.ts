@@ -73,7 +73,7 @@ export const nothingLeft = ({ isDisputed }: Books): Next => ({
 });
 
 /**
- * What follows a resolve that counts on its operator's word. Money outside is taken on for good. A promise to refund $10
+ * What follows a resolve that counts on its operator's word. Money outside is taken on permanently. A promise to refund $10
  * at the provider shrinks to $4 if the provider has only $4 left.
  */
 export function takenOn(
