@@ -3,6 +3,8 @@ import { SAGA_FAILURES } from '../saga/model/index.ts';
 /** The `ApplicationFailure` types of an order's activities. Only `StepUnknown` and `StepLimited` are retried. */
 export const FAILURES = {
   paymentDeclined: 'PaymentDeclined',
+  /** The client's key already has a payment, under an order that a restore has lost. */
+  duplicateOrder: 'DuplicateOrder',
   outOfStock: 'OutOfStock',
   orderRejected: 'OrderRejected',
   refundFailed: 'RefundFailed',

@@ -48,6 +48,14 @@ const COMPENSATED = 'Everything done for the order was compensated. To try again
 const PROBLEMS = {
   'payment-declined': PAYMENT_DECLINED,
   'capture-declined': PAYMENT_DECLINED,
+  // It has no `final`, so that a client throws it, and does not offer a new attempt.
+  'duplicate-order': {
+    slug: 'duplicate-order',
+    status: 409,
+    title: 'The key has already placed an order',
+    detail:
+      'A restore has lost that order, which may be paid. Nothing was charged again. Do not order again under a new key before the shop has checked it.',
+  },
   'payment-expired': {
     slug: 'payment-expired',
     status: 402,
@@ -173,7 +181,7 @@ export function responseOf(
     ? OUT_OF_STOCK_AUTHORIZED
     : problemOf(outcome.reason);
   const problem = { type: `/problems/${slug}`, title, status, detail };
-  const { declineCode, skus } = detailsOf(responseVersion === 2 ? steps : []);
+  const { declineCode, skus, firstOrderId } = detailsOf(responseVersion === 2 ? steps : []);
   return {
     status,
     headers: { 'content-type': 'application/problem+json; charset=utf-8', location },
@@ -184,6 +192,7 @@ export function responseOf(
       sagaId: workflowId,
       ...(slug === 'payment-declined' && { declineCode }),
       ...(slug === 'out-of-stock' && { skus }),
+      ...(slug === 'duplicate-order' && { firstOrderId }),
       ...rejectionOf(outcome.reason, steps),
     }),
   };

@@ -22,6 +22,7 @@ export interface Details {
   readonly paymentId?: string;
   readonly declineCode?: string;
   readonly failureCode?: string;
+  readonly firstOrderId?: string;
   readonly skus?: readonly string[];
 }
 

@@ -38,9 +38,12 @@ export const orderSaga = defineSaga<Order, Activities>()({
       run: 'chargePayment',
       compensate: 'refundPayment',
       compensationInput: ({ orderId }, chargeKey) => ({ orderId, chargeKey }),
-      rejections: { [FAILURES.paymentDeclined]: 'payment-declined' },
+      rejections: {
+        [FAILURES.paymentDeclined]: 'payment-declined',
+        [FAILURES.duplicateOrder]: 'duplicate-order',
+      },
       wait: { pollSeconds: 60 },
-      details: ['paymentId', 'declineCode', 'outcome'],
+      details: ['paymentId', 'declineCode', 'firstOrderId', 'outcome'],
       labels: { run: 'Charge', compensate: 'Refund' },
       labelsFor: ({ capture }, steps) =>
         capture === 'manual' ? labelsOfAuthorization(steps) : undefined,
