@@ -29,6 +29,7 @@ describe('the test kit, with a third party,', function () {
   this.timeout(300_000);
   let environment: TestWorkflowEnvironment;
   let database: TestDatabase;
+  let vendor: ReturnType<typeof createVendor>;
   let kit: TestKit | undefined;
 
   before(async () => {
@@ -44,7 +45,7 @@ describe('the test kit, with a third party,', function () {
 
   async function services(mistake?: Mistake, hasKeys = false) {
     const { pool } = database;
-    const vendor = createVendor(hasKeys || mistake === 'calls in applyOnce');
+    vendor = createVendor(hasKeys || mistake === 'calls in applyOnce');
     const approved = new Set<string>();
     const mails = new Set<unknown>();
     const remote = remoteStep(pool, {
@@ -95,7 +96,6 @@ describe('the test kit, with a third party,', function () {
         hotel: live('hotel'),
         ticket: live('ticket'),
         car: live('car'),
-        voucher: live('voucher'),
         taxi: live('taxi'),
         mail: () => mails.size,
       },
@@ -122,7 +122,8 @@ describe('the test kit, with a third party,', function () {
   });
 
   it('finds nothing in a correct forward-only saga, whose check needs no measure', async () => {
-    kit = await createTestKit({ saga: payoutSaga, ...(await services()) });
+    const effects = { voucher: ({ id }: Tour) => vendor.live(`${id}:voucher`) };
+    kit = await createTestKit({ saga: payoutSaga, ...(await services()), effects });
 
     assert.deepEqual(await kit.findAll(), []);
   });

@@ -1,3 +1,4 @@
+import type { SagaDefinition } from '../common/index.ts';
 import type { FailurePoint } from './failure-points.ts';
 import type { TrialResult } from './run-trial.ts';
 import type { Call, Trial } from './trial.ts';
@@ -22,12 +23,15 @@ export interface Finding {
 }
 
 interface Evidence {
+  readonly saga: SagaDefinition;
   readonly calls: readonly Call[];
   /** Whether the call that was held back has changed anything. */
   readonly hasLateEffect: boolean;
   /** What the fault was injected into, if not into the activity. */
   readonly inside: 'remote' | 'transaction' | undefined;
 }
+
+const IRREVERSIBLE_ADVICE = 'If the effect cannot be reversed, move the step to `afterCommit`. ';
 
 /** @param times the step's net effect, in multiples of the effect that it has when nothing fails. */
 export function judgeStep(
@@ -38,10 +42,13 @@ export function judgeStep(
 ): Finding[] {
   if (times === expected) return [];
   const calls = evidence.calls.filter((call) => call.step === step);
-  const [kind, what] = explain(times, expected, { ...evidence, calls });
+  const [kind, what] = explain(step, times, expected, { ...evidence, calls });
+  const { steps, isForwardOnly } = evidence.saga;
+  const canMove = kind === 'leaked' && !isForwardOnly && step in steps;
+  const advice = adviceFor(point) + (canMove ? IRREVERSIBLE_ADVICE : '');
   const message =
     `${point.name}: step "${step}" ${what}. ` +
-    `The saga is ${point.ends}, with a net effect of ${times}× instead of ${expected}×. ${adviceFor(point)}${describeCalls(calls)}`;
+    `The saga is ${point.ends}, with a net effect of ${times}× instead of ${expected}×. ${advice}${describeCalls(calls)}`;
   return [{ point: point.name, step, kind, message }];
 }
 
@@ -85,9 +92,10 @@ const INNER_CAUSES = {
 };
 
 function explain(
+  step: string,
   times: number,
   expected: number,
-  { calls, hasLateEffect, inside }: Evidence,
+  { saga, calls, hasLateEffect, inside }: Evidence,
 ): [Finding['kind'], string] {
   const arrived = calls.filter(({ hasArrived }) => hasArrived);
   const applied = arrived.filter(({ at }) => at === 'step').length;
@@ -103,6 +111,8 @@ function explain(
     return [kind, `${kind} its effect: ${INNER_CAUSES[inside]}`];
   }
   if (expected === 1) return ['doubled', 'doubled its effect: the step ignores its key'];
+  const cause = causeWithoutCompensation(saga, step);
+  if (cause !== undefined) return ['leaked', `leaked its effect: ${cause}`];
   if (applied > 0 && applied === arrived.length) {
     return [
       'leaked',
@@ -115,4 +125,13 @@ function explain(
   return applied === 1
     ? ['leaked', 'leaked its effect: the compensation left no tombstone to block the late call']
     : ['leaked', 'leaked its effect: a repeat took effect again after the compensation'];
+}
+
+/** Why a step has leaked its effect, if it has no compensation of its own. */
+function causeWithoutCompensation(saga: SagaDefinition, step: string): string | undefined {
+  if (saga.isForwardOnly) return 'a rejection must have no effect';
+  const { compensatedBy, hasNoEffect } = saga.steps[step] ?? {};
+  if (compensatedBy !== undefined)
+    return `the compensation of step "${compensatedBy}" did not reverse or block it`;
+  return hasNoEffect ? '`compensate: false` is only for a step without an effect' : undefined;
 }

@@ -29,7 +29,8 @@ export interface TestKitOptions<Input, Step extends string> extends Pick<
    * For each step, a number that the step changes and its compensation changes back: a balance, a stock level or a
    * row count. The kit reads it before and after each saga, so nothing else may change it meanwhile.
    * It also reads it for an earlier, confirmed saga, whose effects no compensation may change.
-   * The steps in `afterCommit` need one too, and those with `compensate: false` need none.
+   * The steps in `afterCommit` need one too. A step with `compensate: false` needs none, but give it one if it calls
+   * a service that could store something: the kit fails if that effect outlasts a cancelled saga.
    */
   readonly effects: Readonly<Partial<Record<NoInfer<Step>, Measure<NoInfer<Input>>>>> &
     Readonly<Record<string, Measure<NoInfer<Input>>>>;
@@ -165,7 +166,9 @@ export async function createTestKit<Input, Step extends string>(
     const normal = await measure(rig, NO_FAILURE, false);
     if (normal.problems.length > 0) throw new SagaCheckError(normal.problems);
     const { calls, innerCalls } = normal.trial;
-    const blind = calls.find(({ step }) => normal.changes.get(step) === 0)?.step;
+    const blind = calls.find(
+      ({ step }) => !saga.steps[step]?.hasNoEffect && normal.changes.get(step) === 0,
+    )?.step;
     if (blind !== undefined) {
       throw new TypeError(
         `effects.${blind} must measure what the step does, but it did not change.`,

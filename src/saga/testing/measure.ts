@@ -11,6 +11,7 @@ import {
   planFor,
 } from '../common/index.ts';
 import type { Limits, SagaDefinition, SagaStart, StepExecution } from '../common/index.ts';
+import { warnOfUnknown } from '../common/unknown-options.ts';
 import type { FailurePoint } from './failure-points.ts';
 import { judgeStep, judgeWorkflow } from './findings.ts';
 import type { Finding } from './findings.ts';
@@ -52,13 +53,19 @@ export interface Measured {
   readonly problems: readonly Finding[];
 }
 
-const measuredSteps = ({ steps, afterCommit = {} }: SagaDefinition): string[] => [
-  ...Object.keys(steps).filter((name) => !steps[name]?.hasNoEffect),
-  ...Object.keys(afterCommit),
-];
+const stepNamesOf = ({ steps, afterCommit }: SagaDefinition): string[] =>
+  Object.keys({ ...steps, ...afterCommit });
+
+/** A step that is declared without an effect needs no measure. If it has one, the kit tests that declaration. */
+const measuredSteps = (saga: SagaDefinition, effects: Record<string, unknown>): string[] =>
+  stepNamesOf(saga).filter((name) => !saga.steps[name]?.hasNoEffect || effects[name] !== undefined);
 
 export function requireMeasures(saga: SagaDefinition, effects: Record<string, unknown>): void {
-  const unmeasured = measuredSteps(saga).find((step) => typeof effects[step] !== 'function');
+  // Not an error, because the tests of several sagas may share one object.
+  warnOfUnknown(`\`effects\` in the test kit of ${saga.workflow}`, effects, stepNamesOf(saga));
+  const unmeasured = measuredSteps(saga, effects).find(
+    (step) => typeof effects[step] !== 'function',
+  );
   if (unmeasured !== undefined) throw new TypeError(`The test kit needs effects.${unmeasured}.`);
 }
 
@@ -123,7 +130,7 @@ export async function measure<Input>(
   }
 
   async function readEffects(): Promise<Map<string, number>> {
-    const entries = measuredSteps(saga).map(
+    const entries = measuredSteps(saga, rig.effects).map(
       async (step) => [step, await readEffect(step)] as const,
     );
     return new Map(await Promise.all(entries));
@@ -178,6 +185,6 @@ export function findingsOf(
       if (isDropped ? hasOtherItems && times >= 0 && times < 1 : isCalled) return [];
       expected = 0;
     }
-    return judgeStep(point, step, { times, expected }, { calls, hasLateEffect, inside });
+    return judgeStep(point, step, { times, expected }, { saga, calls, hasLateEffect, inside });
   });
 }
