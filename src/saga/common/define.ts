@@ -59,6 +59,8 @@ type ForwardSteps<Input, Activities> = Readonly<
 /**
  * Declares work that cannot be taken back, such as a refund. Each step is repeated under its key until it succeeds
  * or an operator resolves it, also by a repair. Only the first step may be rejected, which cancels the saga.
+ * If Temporal times out the attempt that gets the rejection, the saga's reason can be its `cancelReason`. The step's
+ * state `refused` is reliable.
  *
  * @example
  * const payoutSaga = defineForwardSaga<Payout, Activities>()({
