@@ -52,6 +52,13 @@ export const WEBHOOK_RULES: readonly Rule[] = [
     }
   },
 
+  function* noConfirmedOrderFails({ orders, events }) {
+    for (const { eventType, orderId } of events) {
+      if (eventType === 'order.failed' && orders.get(orderId)?.document?.status === 'confirmed')
+        yield broken('I19', `${orderId} is confirmed, and got order.failed`, orderId);
+    }
+  },
+
   function* oneIdPerEvent({ orders, events }) {
     const ids = collect(events, (event) => [nameOf(event), event.eventId]);
     const bodies = collect(events, ({ eventId, bodyDigest }) => [eventId, bodyDigest]);
@@ -104,6 +111,7 @@ export function eventsOwed(
   ];
   return [
     ...ends.filter(({ eventType }) => FINAL_EVENT.test(eventType)),
+    ...(status === 'cancelled' ? [{ eventType: 'order.failed', subject }] : []),
     ...(dispute ? [{ eventType: 'order.disputed', subject, topic: dispute.status }] : []),
     ...attention
       .filter((one) => one === MONEY_KEPT || one === OVERPAID)

@@ -23,4 +23,11 @@ export const completeOrder = (order: Order): Order =>
   });
 
 export const completeRefund = (refund: Refund): Refund =>
-  withDefaults(refund, { reference: null, origin: 'api', pendingReason: null, items: [] });
+  withDefaults(refund, {
+    userId: null,
+    reference: null,
+    metadata: {},
+    origin: 'api',
+    pendingReason: null,
+    items: [],
+  });

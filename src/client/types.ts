@@ -54,7 +54,10 @@ export interface WriteResult {
 }
 
 export interface PlaceResult
-  extends WriteResult, Pick<Order, 'orderId' | 'sagaId'>, NonNullable<Order['failure']> {
+  extends
+    WriteResult,
+    Pick<Order, 'orderId' | 'sagaId'>,
+    Omit<NonNullable<Order['failure']>, 'firstOrderId'> {
   readonly status: 'confirmed' | 'cancelled' | 'processing';
   /** What the customer must do, if the payment of a `processing` order is pending. */
   readonly nextAction?: NextAction;

@@ -195,6 +195,13 @@ const units = (description: string) =>
     description,
   });
 
+const metadata = (description: string) =>
+  Type.Unsafe<Record<string, string>>({
+    type: 'object',
+    additionalProperties: { type: 'string' },
+    description,
+  });
+
 export const OrderSchema = Type.Object({
   orderId,
   sagaId,
@@ -219,10 +226,7 @@ export const OrderSchema = Type.Object({
   ),
   reference: orNull(Type.String()),
   description: orNull(Type.String()),
-  metadata: Type.Unsafe<Record<string, string>>({
-    type: 'object',
-    additionalProperties: { type: 'string' },
-  }),
+  metadata: metadata('What the request has stored with the order.'),
   amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
   amountRefunded: Type.Integer({
     minimum: 0,
@@ -315,6 +319,12 @@ export const OrderSchema = Type.Object({
       skus: Type.Optional(
         Type.Array(Type.String(), { description: 'The unavailable SKUs, at most 100.' }),
       ),
+      firstOrderId: Type.Optional(
+        Type.String({
+          description:
+            'With the reason `duplicate-order`: the order that has the payment of this idempotency key. Do not order again under a new key.',
+        }),
+      ),
       ...REJECTION_FIELDS,
     }),
   ),
@@ -341,7 +351,7 @@ export const OrderSchema = Type.Object({
   reason: orNull(
     Type.String({
       description:
-        'Why the order was cancelled, or null if it was not. Later releases may add reasons.',
+        'Why the order will not be confirmed. It is null while the order is `processing` or `confirmed`. If an operator resolves a compensation, the order ends with `resolved-by-operator` instead. Later releases may add reasons.',
       examples: Object.keys(OUTCOME_PROBLEMS),
     }),
   ),
@@ -378,7 +388,9 @@ export const Warning = Type.String({
 
 export const RefundSchema = Type.Object({
   ...REFUND_FIELDS,
+  userId: orNull(Type.String({ description: 'The order’s `userId`.' })),
   reference: orNull(Type.String({ description: 'Your own number of the order.' })),
+  metadata: metadata('The order’s `metadata`.'),
   origin: oneOf(
     REFUND_ORIGINS,
     '`provider` means that it was made there, such as in Stripe’s Dashboard.',
@@ -423,5 +435,8 @@ export const RefundSchema = Type.Object({
   ),
   createdAt: time('When the refund was requested.'),
   updatedAt: time('When the refund last changed.'),
+  failedAt: Type.Optional(
+    time('When it had failed, if an operator has since paid it outside the provider.'),
+  ),
   temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
 });

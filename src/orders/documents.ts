@@ -82,7 +82,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
       ...expiryOf(step, row),
       ...(step.name === 'payment' && holdField(step, step.compensationState, row.hold, ofPayment)),
     })),
-    reason: status === 'cancelled' ? row.reason : null,
+    reason: row.reason,
     failure: failureOf(row, steps, details),
     cancelRequest: cancelRequestedAt && { at: cancelRequestedAt.toISOString(), ...row.cancelledBy },
     createdAt: row.createdAt.toISOString(),
@@ -95,13 +95,14 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
 function failureOf(
   { reason }: OrderRow,
   steps: readonly StepRecord[],
-  { declineCode, skus }: Details,
+  { declineCode, skus, firstOrderId }: Details,
 ): OrderDocument['failure'] {
   // An operator's resolve replaces the reason.
   const isRejected = steps.some(({ name, state }) => isShopStep(name) && state === 'refused');
   const failure = {
     ...(declineCode && { declineCode }),
     ...(skus && { skus }),
+    ...(firstOrderId && { firstOrderId }),
     ...(reason !== null && rejectionOf(isRejected ? ORDER_REJECTED : reason, steps)),
   };
   return Object.keys(failure).length > 0 ? failure : null;

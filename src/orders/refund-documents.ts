@@ -25,7 +25,7 @@ import {
   refundIdOfKey,
   refundStatusOf,
 } from './store/refund-rows.ts';
-import type { RefundRow } from './store/refund-rows.ts';
+import type { OrderFields, RefundRow } from './store/refund-rows.ts';
 
 /**
  * Shows a refund with the status of its own saga, from which a trigger also picks the type of its event.
@@ -45,7 +45,7 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow, order?: OrderRo
   return {
     refundId,
     orderId,
-    reference: row.reference,
+    ...orderFieldsOf(order ?? row.order),
     amount: amountMinor,
     currency,
     status: refundStatusOf(row),
@@ -82,7 +82,7 @@ export function documentOfReported(order: OrderRow, reported: OtherRefund): Refu
   return {
     refundId: refundIdOf(orderId, reported),
     orderId,
-    reference: order.reference,
+    ...orderFieldsOf(order),
     amount,
     currency,
     status,
@@ -118,7 +118,7 @@ export function refundDocuments(
     const reported = matched.get(row.id);
     const isPaidAnyway = moneyStepOf(row)?.state === 'refused' && reported?.status === 'succeeded';
     return {
-      ...documentOfRefund(ui, { ...row, reported, reference: order.reference }, order),
+      ...documentOfRefund(ui, { ...row, reported }, order),
       ...(isPaidAnyway && { status: reported.status }),
     };
   });
@@ -148,6 +148,12 @@ export const documentOfPart = (
     id: `outside ${at}`,
     partOf: refundId,
   });
+
+const orderFieldsOf = ({ userId, reference, metadata }: OrderFields): OrderFields => ({
+  userId,
+  reference,
+  metadata,
+});
 
 function debtFields(
   { payment, input: { currency } }: OrderRow,
@@ -189,6 +195,7 @@ function withSettlement(refund: RefundDocument, { settledRefunds }: OrderRow): R
   return {
     ...refund,
     status: 'succeeded',
+    ...(refund.status === 'failed' && { failedAt: refund.updatedAt }),
     // A rejected refund has returned no units.
     items: steps.some(({ state }) => state === 'refused') ? [] : refund.items,
     steps: steps.map((step) => (step.name === 'refund' ? resolved(step) : step)),

@@ -14,6 +14,7 @@ export const EVENT_TYPES = [
   'refund.failed',
   'refund.needs_attention',
   'order.disputed',
+  'order.failed',
 ] as const;
 export type EventType = (typeof EVENT_TYPES)[number];
 

@@ -49,6 +49,7 @@ function refundWith(fields: Partial<StepRecord>): RefundEvidence {
     },
     steps: [step('refund', fields)],
     key: 'REF-1:refund',
+    order,
     request: {},
     items: [],
     failedLaterAt: undefined,

@@ -72,6 +72,7 @@ function refund(
     ...confirmedOrder.order,
     id,
     key: `${id}:refund`,
+    order: confirmedOrder.order,
     status,
     plan,
     workflow: undefined,

@@ -42,7 +42,9 @@ describe('verifyWebhook', () => {
     assert.deepEqual([order['attention'], order['returnable']], [[], items]);
     assert.deepEqual(refund, {
       refundId: 'REF-1',
+      userId: null,
       reference: null,
+      metadata: {},
       origin: 'api',
       pendingReason: null,
       items: [],

@@ -18,6 +18,8 @@ const CANCELLED = { status: 'cancelled', decision: 'undo', reason: 'x' };
 const GONE = { statusCode: 410, error: 'The receiver returned 410.' };
 const REJECTED = { statusCode: 503, error: 'The receiver returned 503.' };
 const ACCEPTED = { statusCode: 200, error: null };
+/** With these types, an inserted order has one event. */
+const ONE_PER_STATUS = EVENT_TYPES.filter((type) => type !== 'order.failed');
 const UI = { namespace: 'default', temporalUiUrl: undefined };
 
 describe('webhooks in Postgres:', () => {
@@ -26,7 +28,7 @@ describe('webhooks in Postgres:', () => {
   const query: Query = (sql, values) => queryOf(database.pool)(sql, values);
   const queue = createQueue(query);
 
-  const subscribe = async (events: readonly EventType[] = EVENT_TYPES) =>
+  const subscribe = async (events: readonly EventType[] = ONE_PER_STATUS) =>
     (await createEndpoints(database.pool).create(tenant, 'https://shop.example', events))!;
   const order = (columns?: object) => insertOrder(database.pool, tenant, columns);
   const orders = (count: number, columns?: object) =>
@@ -77,7 +79,7 @@ describe('webhooks in Postgres:', () => {
     });
 
     it('is written once for each state that an order reaches', async () => {
-      await subscribe();
+      await subscribe(EVENT_TYPES);
       const orderId = await order(OPEN);
 
       await update(
@@ -97,6 +99,7 @@ describe('webhooks in Postgres:', () => {
 
       assert.deepEqual(await typesOf(orderId), [
         'order.requires_action',
+        'order.failed',
         'order.needs_attention',
         'order.cancelled',
       ]);
@@ -265,6 +268,89 @@ describe('webhooks in Postgres:', () => {
 
       assert.equal((JSON.parse(body!) as Event).data['reference'], null);
       assert.deepEqual(await query('select body from webhook_events'), [{ body }]);
+    });
+
+    describe('of the type order.failed', () => {
+      const FAILS = `status = 'compensating', decision = 'undo', reason = 'out-of-stock'`;
+
+      it('has the reason and the status of the decision, however the order ends', async () => {
+        await subscribe(['order.failed']);
+        const orderId = await order(OPEN);
+
+        await update(orderId, FAILS);
+        await update(
+          orderId,
+          `status = 'cancelled', decision = 'undo', reason = 'resolved-by-operator'`,
+        );
+
+        const events = (await bodies()).map((body) => JSON.parse(body) as Event);
+        assert.deepEqual(
+          events.map(({ type, data }) => [type, data['status'], data['reason']]),
+          [['order.failed', 'compensating', 'out-of-stock']],
+        );
+      });
+
+      it('names the first order of a duplicate', async () => {
+        await subscribe(['order.failed', 'order.cancelled']);
+        const details = { firstOrderId: await order() };
+
+        await order({
+          ...CANCELLED,
+          reason: 'duplicate-order',
+          steps: [{ name: 'payment', state: 'refused', details }],
+        });
+
+        const failures = (await bodies()).map(
+          (body) => (JSON.parse(body) as Event).data['failure'],
+        );
+        assert.deepEqual(failures, [details, details]);
+      });
+
+      for (const status of ['compensating', 'needs_attention', 'cancelled']) {
+        it(`keeps its id if a restore loses it, and the order is rebuilt as ${status}`, async () => {
+          await subscribe(['order.failed']);
+          const orderId = await order(OPEN);
+          await update(orderId, FAILS);
+          const eventIds = async () => (await deliveriesOf(orderId)).map(({ eventId }) => eventId);
+          const before = await eventIds();
+
+          for (const loss of [
+            'delete from orders',
+            'delete from orders; delete from webhook_events',
+          ]) {
+            await query(loss);
+            await order({ ...CANCELLED, order_id: orderId, status });
+
+            assert.deepEqual([before.length, await eventIds()], [1, before]);
+          }
+        });
+      }
+
+      it('is not written for a confirmed order, or for one that failed before the subscription', async () => {
+        const [confirmed, failed] = [await order(OPEN), await order(OPEN)];
+        await update(failed, FAILS);
+        await subscribe(['order.failed']);
+
+        await update(confirmed, `status = 'confirmed', decision = 'keep'`);
+        await update(failed, `status = 'cancelled', decision = 'undo'`);
+
+        assert.deepEqual(await query('select from webhook_events'), []);
+      });
+
+      it('is not written for an endpoint that has not asked for it', async () => {
+        await subscribe(ONE_PER_STATUS);
+
+        await update(await order(OPEN), FAILS);
+
+        assert.deepEqual(await query('select from webhook_events'), []);
+      });
+
+      it('is stored for a disabled endpoint', async () => {
+        const { id } = await subscribe(['order.failed']);
+        await createEndpoints(database.pool).update(tenant, id, { status: 'disabled' });
+
+        assert.deepEqual(await typesOf(await order(CANCELLED)), ['order.failed']);
+      });
     });
 
     /** Each rendering has another link, as if it ran in another build. */

@@ -17,7 +17,7 @@ const UI = { namespace: 'default', temporalUiUrl: undefined };
 describe('a refund’s event', () => {
   let database: TestDatabase;
 
-  async function references(): Promise<unknown[][]> {
+  async function orderFields(): Promise<unknown[][]> {
     const query = queryOf(database.pool);
     const events = await query<PendingDelivery>(
       'select event_id as "eventId", type from webhook_events order by created_at',
@@ -25,7 +25,13 @@ describe('a refund’s event', () => {
     const bodies = await Promise.all(events.map((one) => renderBody(query, UI, LIMITS, one)));
     return bodies
       .map((body) => JSON.parse(body!) as Event)
-      .map(({ type, data }) => [type, data['origin'], data['reference']]);
+      .map(({ type, data }) => [
+        type,
+        data['origin'],
+        data['userId'],
+        data['reference'],
+        data['metadata'],
+      ]);
   }
 
   before(async () => {
@@ -33,15 +39,18 @@ describe('a refund’s event', () => {
   });
   after(() => database.drop());
 
-  it('has the order’s reference, whoever made the refund, until the order is redacted', async () => {
+  it('has the order’s user, reference and metadata, whoever made the refund, until the order is redacted', async () => {
     const { pool } = database;
-    const orderId = await insertOrder(pool, 'demo', { reference: 'WEB-1' });
+    const orderId = await insertOrder(pool, 'demo', {
+      reference: 'WEB-1',
+      metadata: { locale: 'de' },
+    });
     const types = ['refund.succeeded', 'refund.failed', 'refund.needs_attention'] as const;
     await createEndpoints(pool).create('demo', 'https://shop.example', types);
     const mirror = createPaymentMirror(pool, LIMITS, UI, createLogger('test', 'silent'));
-    const expected = (reference: string | null) => [
-      ['refund.succeeded', 'provider', reference],
-      ...types.map((type) => [type, 'api', reference]),
+    const expected = (...fields: unknown[]) => [
+      ['refund.succeeded', 'provider', ...fields],
+      ...types.map((type) => [type, 'api', ...fields]),
     ];
 
     await mirror.add((await mirror.store.read(orderId))!, {
@@ -54,8 +63,13 @@ describe('a refund’s event', () => {
     for (const status of ['confirmed', 'cancelled', 'needs_attention'])
       await insertRefund(pool, 'demo', orderId, { status });
 
-    assert.deepEqual(await references(), expected('WEB-1'));
+    assert.deepEqual(await orderFields(), expected('u1', 'WEB-1', { locale: 'de' }));
+    // No attempt has rendered this one's body before the redaction.
+    await insertRefund(pool, 'demo', orderId, { status: 'confirmed' });
     await pool.query('select redact_order($1)', [orderId]);
-    assert.deepEqual(await references(), expected(null));
+    assert.deepEqual(await orderFields(), [
+      ...expected(null, null, {}),
+      ['refund.succeeded', 'api', null, null, {}],
+    ]);
   });
 });

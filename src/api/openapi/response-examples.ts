@@ -62,7 +62,9 @@ const PLACED_REFUND = {
 
 const REFUND: RefundDocument = {
   ...PLACED_REFUND,
+  userId: ORDER.userId,
   reference: ORDER.reference,
+  metadata: ORDER.metadata,
   origin: 'api',
   pendingReason: null,
   needsAttention: false,
@@ -108,6 +110,13 @@ const SOLD_OUT = { ...INVENTORY, state: 'refused' } as const;
 
 const EVENT_DATA: Readonly<Record<EventType, OrderDocument | RefundDocument>> = {
   'order.confirmed': ORDER,
+  'order.failed': {
+    ...UNCONFIRMED,
+    status: 'compensating',
+    reason: 'out-of-stock',
+    failure: { skus: ['DEFAULT'] },
+    steps: [{ ...PAYMENT, compensationState: 'pending' }, SOLD_OUT],
+  },
   'order.cancelled': {
     ...UNCONFIRMED,
     status: 'cancelled',
@@ -128,6 +137,7 @@ const EVENT_DATA: Readonly<Record<EventType, OrderDocument | RefundDocument>> = 
     ...UNCONFIRMED,
     status: 'needs_attention',
     attention: ['compensation-stuck'],
+    reason: 'out-of-stock',
     steps: [{ ...PAYMENT, compensationState: 'stuck' }, SOLD_OUT],
   },
   'order.disputed': {
@@ -161,6 +171,9 @@ const { slug, ...NOT_FOUND } = PROTOCOL_PROBLEMS['not-found'];
 const EXAMPLES: Readonly<Record<string, object>> = {
   Order: ORDER,
   OrderList: { orders: [ORDER], nextCursor: null },
+  MovementList: {
+    movements: [{ at: ENDED_AT, kind: 'charge', amount: ORDER.amount, callKey: PAYMENT.key }],
+  },
   PlacedRefund: PLACED_REFUND,
   Refund: REFUND,
   RefundList: { refunds: [REFUND] },

@@ -48,7 +48,8 @@ export const REFUNDS_TABLE: SagaTable<Refund> = {
 /** The select list of a `RefundRow`, for the alias `o`. Add the columns `payment` and `hold` for its current state. */
 export const REFUND_COLUMNS = `${columnsOf(REFUNDS_TABLE)}, o.failed_later_at, o.failed_later_code,
   (select k.items from orders k where k.order_id = o.order_id and o.restock and o.items is null) as order_items,
-  (select k.reference from orders k where k.order_id = o.order_id) as order_reference`;
+  (select jsonb_build_object('user_id', k.user_id, 'reference', k.reference, 'metadata', k.metadata)
+    from orders k where k.order_id = o.order_id) as order_fields`;
 
 /** The value of the column `payment`, for an order or a refund with the alias `o`. */
 export const PAYMENT_OF_ORDER = `(select to_jsonb(p) from order_payments p where p.order_id = o.order_id)`;
@@ -72,13 +73,30 @@ export function paymentIn(row: Columns): PaymentRecord | null {
   return { ...record, seenAt: { ...seenAt, [fact]: new Date(changedAt).toISOString() } };
 }
 
+/** What a refund repeats of its order, so that an email about it needs no further read. */
+export interface OrderFields {
+  readonly userId: string | null;
+  readonly reference: string | null;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
+function orderFieldsIn(row: Columns): OrderFields {
+  // After a restore, a refund may be rebuilt before its order.
+  const order = (row['order_fields'] ?? {}) as Columns;
+  return {
+    userId: (order['user_id'] ?? null) as string | null,
+    reference: (order['reference'] ?? null) as string | null,
+    metadata: (order['metadata'] ?? {}) as OrderFields['metadata'],
+  };
+}
+
 export interface RefundRow extends SagaRow<Refund>, PrivateRefundFields {
   /** The key of its call to the payment service. */
   readonly key: string;
   /** The units that it returns, unless it is rejected. A row that was read with its order lacks those of a whole restock. */
   readonly items: readonly OrderItem[];
-  /** The order's reference. A row that was read with its order lacks it. */
-  readonly reference: string | null;
+  /** Empty in a row that was read with its order. */
+  readonly order: OrderFields;
   readonly failedLaterAt: Date | undefined;
   readonly failedLaterCode: string | null;
   readonly hold?: Hold | undefined;
@@ -95,7 +113,7 @@ export function toRefundRow(row: Columns): RefundRow {
     ...PRIVATE_FIELDS.fromRow(row),
     key,
     items: saga.input.items ?? ((row['order_items'] ?? []) as readonly OrderItem[]),
-    reference: (row['order_reference'] ?? null) as string | null,
+    order: orderFieldsIn(row),
     failedLaterAt: failedLaterAt === null ? undefined : new Date(failedLaterAt),
     failedLaterCode: row['failed_later_code'] as string | null,
     hold: (row['hold'] ?? undefined) as Hold | undefined,

@@ -104,6 +104,7 @@ function document(
     },
   });
   others.push(event(orderId(order), `order.${status}`));
+  if (status === 'cancelled') others.push(event(orderId(order), 'order.failed'));
 }
 
 export function changeDocument(

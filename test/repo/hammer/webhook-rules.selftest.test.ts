@@ -12,6 +12,10 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, readonly Partial<Receiv
     /^I19: .* and got order.cancelled/,
     [{}, event(CONFIRMED, 'order.cancelled')],
   ],
+  'a failure of a confirmed order': [
+    /^I19: .* and got order.failed/,
+    [{}, event(CONFIRMED, 'order.failed')],
+  ],
   'an event with an earlier state': [/^I19: .* with processing/, [{ status: 'processing' }]],
   'a second id for one event': [/^I19: .* several ids/, [{}, { eventId: 'evt_other' }]],
   'a retry with another body': [/^I19: .* several bodies/, [{}, { bodyDigest: 'other' }]],
@@ -24,6 +28,13 @@ describe('checker.selftest: webhooks', () => {
     const received = [event(CONFIRMED, 'order.requires_action'), { isAccepted: false }, {}, {}];
 
     assert.deepEqual(findingsWith(received), []);
+  });
+
+  it('catches a cancelled order without order.failed', () => {
+    const run = cleanRun();
+    remove(run.others, (entry) => entry.type === 'webhook' && entry.eventType === 'order.failed');
+
+    assert.match(findingsOf(run).join('\n'), /^I19: order.failed of .* was never delivered/);
   });
 
   for (const [what, [finding, received]] of Object.entries(PLANTED)) {
