@@ -1,4 +1,4 @@
-/** `npm run bench -- audit [ORDERS…]`: the time and peak memory of the built `order-saga audit` on the demo services. */
+/** `npm run bench -- audit [ORDERS…]`: the time and peak memory of the built `order-saga audit` on the demo services, and of its `--movements`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -28,14 +28,16 @@ try {
       soldOutEvery: 10,
     });
     for (const pool of Object.values(pools)) await pool.query('analyze');
-    await measure(count, ['--from', `${year}-01-01`, '--to', `${year}-12-31`, '--csv', devNull]);
+    const period = ['--from', `${year}-01-01`, '--to', `${year}-12-31`];
+    for (const option of ['--movements', '--csv'])
+      await measure(`${count} orders, ${option}`, [...period, option, devNull]);
   }
 } finally {
   await Promise.all([orders.drop(), payment.stop(), inventory.stop()]);
   await stopPostgres();
 }
 
-async function measure(count: number, args: readonly string[]): Promise<void> {
+async function measure(what: string, args: readonly string[]): Promise<void> {
   const env = {
     DATABASE_URL: orders.url,
     PAYMENT_URL: `http://127.0.0.1:${payment.port}`,
@@ -54,8 +56,8 @@ async function measure(count: number, args: readonly string[]): Promise<void> {
   const sampling = setInterval(() => void sample(), 200);
   await once(child, 'exit');
   clearInterval(sampling);
-  const seconds = ((performance.now() - begun) / 1_000).toFixed(0);
+  const seconds = ((performance.now() - begun) / 1_000).toFixed(1);
   process.stdout.write(
-    `${count} orders: ${seconds} s, ${Math.round(peakKb / 1_024)} MiB at most, exit code ${String(child.exitCode)}\n`,
+    `${what}: ${seconds} s, ${Math.round(peakKb / 1_024)} MiB at most, exit code ${String(child.exitCode)}\n`,
   );
 }

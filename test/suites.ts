@@ -135,6 +135,7 @@ const SUITES = {
     // Other slow tests, and those that need Linux, git, ps or openssl.
     [
       'cli/audit/audit',
+      'cli/audit/movements',
       'cli/clients/run-command',
       'cli/stock-files',
       'e2e/compatibility/rules',
@@ -176,10 +177,12 @@ const SUITES = {
       'e2e/packages/trip',
       'e2e/packages/jest',
       'saga/test-kit',
+      'saga/test-kit-irreversible',
       'workflows/time-skipping-server',
       'workflows/traced-replay',
       'repo/checkout',
     ],
+    ['e2e/restores'],
     [NEEDS_QUIET],
   ],
 

@@ -22,6 +22,7 @@ import { addOrderActionRoutes } from './routes/order-actions.ts';
 import { addOrderCancelRoute } from './routes/order-cancel.ts';
 import { addOrderEventRoutes } from './routes/order-events.ts';
 import { addOrderListRoutes } from './routes/order-lists.ts';
+import { addOrderMovementRoute } from './routes/order-movements.ts';
 import { addOrderRedactionRoute } from './routes/order-redaction.ts';
 import { addOrderWakeRoute } from './routes/order-wake.ts';
 import { addOrderRoutes } from './routes/orders.ts';
@@ -48,6 +49,7 @@ const ROUTES: readonly ((app: HttpApp, context: RouteContext) => void)[] = [
   addRefundReadRoutes,
   addRefundActionRoutes,
   addMoneyDecisionRoutes,
+  addOrderMovementRoute,
   addPaymentNotificationRoutes,
   addWebhookRoutes,
   addWebhookDeliveryRoutes,

@@ -5,9 +5,11 @@ import {
   DEBT_STATES,
   DOUBTS,
   MONEY_ACTIONS,
+  MOVEMENT_KINDS,
   OVERPAID_CAUSES,
 } from '../domain/account/index.ts';
 import type { DebtPayment, Next } from '../domain/account/index.ts';
+import { REFUND_ORIGINS } from '../domain/refund.ts';
 import { refundId, time } from './schema-parts.ts';
 
 const word = <Value extends string>(values: readonly Value[], description: string) =>
@@ -123,5 +125,30 @@ export const MoneyActionSchema = Type.Object({
   inAdditionTo: Type.Optional(ids('Of a decision: the refunds that are other money.')),
   causes: Type.Optional(
     Type.Array(OverpaymentSchema, { description: 'Of an acknowledgement: what it has cleared.' }),
+  ),
+});
+
+export const MovementSchema = Type.Object({
+  at: time('When the order first knew of it. No later event changes that.'),
+  kind: word(
+    MOVEMENT_KINDS,
+    '`refund-failed` takes back an earlier `refund`. `outside` is money that an operator pays outside the provider.',
+  ),
+  amount: Type.Integer({
+    format: 'int64',
+    description: 'Minor units. It is positive if the shop gets the money.',
+  }),
+  providerId: Type.Optional(
+    Type.String({
+      description: 'The provider’s ID of the payment, refund or dispute, once the order knows it.',
+    }),
+  ),
+  providerAt: Type.Optional(time('When the provider says that the refund was made.')),
+  origin: Type.Optional(
+    word(REFUND_ORIGINS, 'Of a refund: `provider` means that it was made there.'),
+  ),
+  refundId: Type.Optional(refundId),
+  callKey: Type.Optional(
+    Type.String({ description: 'The key of the step or compensation that has made it.' }),
   ),
 });

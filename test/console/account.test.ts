@@ -422,6 +422,46 @@ describe('an order’s account in the console', () => {
     assert.doesNotMatch(await tab.main().innerText(), /Pay \$45.00 now/);
   });
 
+  describe('the timeline', () => {
+    const amounts = (): Promise<string[]> => entries().locator('.moved').allInnerTexts();
+
+    for (const amount of [1000, 1200]) {
+      it(`shows a dashboard refund of ${amount} whole, with its ID and the hold that it has paid`, async () => {
+        await place();
+        const refundId = await heldRefund(1000);
+        const id = await atProvider('refunds', { amount });
+        await until(async () => (await refunds())[0]?.status === 'succeeded');
+        await open();
+
+        const whole = `$${amount / 100}.00`;
+        await sees(
+          entries(),
+          `Refund of ${whole} made at the provider`,
+          id,
+          `$10.00 of the refund ${refundId}`,
+        );
+        assert.deepEqual(await amounts(), [`−${whole}`, '+$45.00']);
+        assert.equal(await entries().filter({ hasText: 'made at the provider' }).count(), 1);
+        await checkPage(tab.page, 'timeline');
+      });
+    }
+
+    it('keeps a refund and its failure after a payment outside', async () => {
+      await place();
+      const refundId = await refund({ amount: 1000 });
+      await atProvider('refund-result', { status: 'failed' });
+      await until(async () => (await refunds())[0]?.status === 'failed');
+      await operate(`refunds/${refundId}/resolve`, { paidOutside: true });
+      await open();
+
+      await sees(entries(), '$10.00 paid outside the provider', refundId);
+      await sees(entries(), 'Refund of $10.00 succeeded', '−$10.00');
+      assert.deepEqual(await amounts(), ['−$10.00', '+$10.00', '−$10.00', '+$45.00']);
+      assert.equal(await entries().filter({ hasText: 'Refund of $10.00 failed' }).count(), 1);
+      await checkPage(tab.page, 'timeline-outside');
+    });
+  });
+
   describe('an overpayment', () => {
     it('tells nobody to pay, is listed, and is cleared by an acknowledgement', async () => {
       await place({ amount: 3000 });

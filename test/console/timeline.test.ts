@@ -42,7 +42,7 @@ function titlesInFork(name: string, steps: Record<string, CourierStep>): string[
   Object.assign(orderSaga.steps, fork.steps);
   try {
     const compensated = step(name, { compensationState: 'done' });
-    return oldestFirst(order('cancelled', [compensated]), [], []).slice(1, 3);
+    return oldestFirst(order('cancelled', [compensated]), [], [], []).slice(1, 3);
   } finally {
     for (const added of Object.keys(steps)) Reflect.deleteProperty(orderSaga.steps, added);
   }
@@ -105,7 +105,7 @@ describe('the console’s timeline', () => {
       step('inventory', { state: 'unknown', compensationState: 'done' }),
     ];
 
-    assert.deepEqual(oldestFirst(order('cancelled', steps), [], []), [
+    assert.deepEqual(oldestFirst(order('cancelled', steps), [], [], []), [
       'Order placed',
       'Payment succeeded',
       'Stock reservation ended without a result',
@@ -120,6 +120,7 @@ describe('the console’s timeline', () => {
     const cancelled = (by: object) =>
       timelineOf(
         { ...order('processing', []), tenant: 'shop', cancelRequest: { at: at(1), ...by } },
+        [],
         [],
         [],
       )[0]?.facts;
@@ -143,6 +144,7 @@ describe('the console’s timeline', () => {
       amount: 1000,
       currency: 'USD',
       status: 'failed',
+      origin: 'api',
       createdAt: at(20),
       updatedAt: at(30),
       steps: [step('refund', { endedAt: at(21) })] as RefundDocument['steps'],
@@ -162,7 +164,7 @@ describe('the console’s timeline', () => {
       status: 'succeeded',
     } as const;
 
-    assert.deepEqual(oldestFirst(order('confirmed', steps), [refund], [delivery]), [
+    assert.deepEqual(oldestFirst(order('confirmed', steps), [refund], [delivery], []), [
       'Order placed',
       'Authorization waiting for the customer',
       'Webhook order.requires_action delivered',

@@ -6,12 +6,10 @@ import { dueOfResolve, duesOfRefunds, termsWith } from '../../src/domain/account
 import type { Due } from '../../src/domain/account/held-resolves.ts';
 import type { MoneyAction } from '../../src/domain/account/money-actions.ts';
 import { hasCompensationEnded, withView } from '../../src/domain/account/money-facts.ts';
-import type {
-  Hold,
-  OrderFacts,
-  OwnRefund,
-  PaymentRecord,
-} from '../../src/domain/account/money-facts.ts';
+import type { Hold, OrderFacts, PaymentRecord } from '../../src/domain/account/money-facts.ts';
+import type { EndedRefund, Movement } from '../../src/domain/account/movement.ts';
+import { movementsOf } from '../../src/domain/account/movements.ts';
+import type { DisputeChange } from '../../src/domain/account/movements.ts';
 import { moneyOf } from '../../src/domain/account/order-money.ts';
 import type { Money } from '../../src/domain/account/order-money.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
@@ -20,6 +18,8 @@ import type { ResolveTerms } from '../../src/domain/account/resolve-terms.ts';
 import type { Intervention, StepRecord } from '../../src/saga/model/index.ts';
 
 export const CHARGE = 3_000;
+
+const PLACED_AT = new Date('2026-01-01');
 
 const CHARGED = {
   name: 'payment',
@@ -38,13 +38,14 @@ export type Way = 'plain' | 'paid outside' | 'paid outside in 0.3.0' | 'of 0.2.0
 export class Story {
   order: OrderFacts;
   /** Their IDs are `own-1`, `own-2` and so on. */
-  own: readonly OwnRefund[] = [];
+  own: readonly EndedRefund[] = [];
   record: PaymentRecord | null = null;
   /** Every state of the payment so far, oldest first. Its refunds are `re_1`, `re_2` and so on. */
   readonly views: PaymentView[] = [];
   /** While set, the payment changes at the provider, and the order does not see it. */
   isUnread = false;
-  #nowMs = Date.UTC(2026, 0, 1);
+  #nowMs = PLACED_AT.getTime();
+  readonly #disputes: DisputeChange[] = [];
 
   constructor(status: 'confirmed' | 'needs_attention') {
     const compensationState = status === 'confirmed' ? 'none' : 'stuck';
@@ -66,6 +67,11 @@ export class Story {
 
   get account(): Account {
     return accountOf(this.order, this.own, this.record, ({ id }) => id);
+  }
+
+  get movements(): Movement[] {
+    const order = { ...this.order, createdAt: PLACED_AT };
+    return movementsOf(order, this.own, this.record, this.#disputes);
   }
 
   /** The debt of a refund, or without an ID that of the payment. */
@@ -123,7 +129,8 @@ export class Story {
   }
 
   callSucceeds(nth = this.own.length): this {
-    this.#change(nth, { status: 'succeeded', state: 'done', hold: undefined });
+    const paidAt = this.tick().toISOString();
+    this.#change(nth, { status: 'succeeded', state: 'done', hold: undefined, paidAt });
     const isSent = this.view.providerRefunds.some(({ refundKey }) => refundKey === `own-${nth}`);
     return isSent ? this.#read() : this.callLands('succeeded', nth);
   }
@@ -165,8 +172,12 @@ export class Story {
     return this.#read({ providerRefunds });
   }
 
-  dispute(status: string, amount = this.view.dispute?.amount ?? CHARGE): this {
-    return this.#read({ dispute: { id: 'dp_1', status, amount, reason: null } });
+  dispute(
+    status: string,
+    amount = this.view.dispute?.amount ?? CHARGE,
+    id = this.view.dispute?.id ?? 'dp_1',
+  ): this {
+    return this.#read({ dispute: { id, status, amount, reason: null } });
   }
 
   resolveRefund(way: Way = 'plain', nth = this.own.length): this {
@@ -229,7 +240,11 @@ export class Story {
 
   compensationSucceeds(): this {
     this.callLands('succeeded');
-    return this.#cancel({ compensationState: 'done', details: { outcome: 'refunded' } });
+    return this.#cancel({
+      compensationState: 'done',
+      compensationEndedAt: this.tick().toISOString(),
+      details: { outcome: 'refunded' },
+    });
   }
 
   /** A resolve of `money-kept`. */
@@ -263,7 +278,7 @@ export class Story {
     };
   }
 
-  #change(nth: number, fields: Partial<OwnRefund>): void {
+  #change(nth: number, fields: Partial<EndedRefund>): void {
     this.own = this.own.map((one, index) => (index + 1 === nth ? { ...one, ...fields } : one));
   }
 
@@ -298,7 +313,10 @@ export class Story {
     this.views.push({ ...PAID, ...this.views.at(-1), ...fields, version: this.views.length + 1 });
     if (this.isUnread) return this;
     const read = { view: this.view, followsCompensation: hasCompensationEnded(this.order) };
-    this.record = withView(this.record, read, this.tick());
+    const [{ dispute }, now] = [this.view, this.tick()];
+    if (dispute && dispute !== this.record?.view.dispute)
+      this.#disputes.push({ ...dispute, at: now.toISOString() });
+    this.record = withView(this.record, read, now);
     for (const [id, due] of this.dues)
       if (due.isPaid) this.#takeEffect(Number(id.replace('own-', '')), 'plain', due);
     if (this.order.hold && this.debt().left === 0) return this.resolveCompensation();

@@ -6,8 +6,7 @@ import { createOrderLists } from '../../src/orders/store/order-lists.ts';
 import type { ListFilter, ListPosition } from '../../src/orders/store/order-lists.ts';
 import { createOrderReader } from '../../src/orders/store/orders.ts';
 import { migrate } from '../../src/platform/postgres/migrate.ts';
-import { migratorOf } from '../../src/saga/internal/index.ts';
-import { inTransaction } from '../../src/saga/postgres/index.ts';
+import { downgrade } from '../support/older-schema.ts';
 import { LIMITS } from '../support/orders.ts';
 import { pagesRead, rowsFetched } from '../support/plans.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -66,17 +65,6 @@ describe('the filter changedFrom', () => {
     return ids;
   }
 
-  async function downgrade(): Promise<void> {
-    const folder = new URL('../../migrations/orders', import.meta.url);
-    await inTransaction(database.pool, async (tx) => {
-      await tx.query(`drop schema public cascade; create schema public;
-        create table schema_versions (version bigint primary key, name text, md5 text, run_at timestamptz)`);
-      await migratorOf(tx, { folder, table: 'schema_versions' }).migrate(
-        SCHEMA_WITHOUT_CHANGE_TIMES,
-      );
-    });
-  }
-
   beforeEach(async () => {
     database = await createDatabase('orders');
   });
@@ -111,7 +99,7 @@ describe('the filter changedFrom', () => {
 
   for (const isOlder of [false, true]) {
     it(`finds each kind of change from ${isOlder ? 'before' : 'after'} its migration`, async () => {
-      if (isOlder) await downgrade();
+      if (isOlder) await downgrade(database.pool, SCHEMA_WITHOUT_CHANGE_TIMES);
       const cases = [];
       for (const [name, { columns, before, change }] of Object.entries(CHANGES)) {
         const [id, untouched] = [await order(columns), await order(columns)];
@@ -248,7 +236,7 @@ describe('the filter changedFrom', () => {
 
   it('finds what a role writes that got its grants before the migration', async () => {
     const role = `shop_${randomUUID().slice(0, 8)}`;
-    await downgrade();
+    await downgrade(database.pool, SCHEMA_WITHOUT_CHANGE_TIMES);
     await database.pool.query(
       `create role ${role}; grant usage on schema public to ${role}; grant all on all tables in schema public to ${role}`,
     );

@@ -4,8 +4,8 @@ import type pg from 'pg';
 import { createOrderPeriods } from '../../src/orders/store/order-periods.ts';
 import { createOrderReader } from '../../src/orders/store/orders.ts';
 import { migrate } from '../../src/platform/postgres/migrate.ts';
-import { migratorOf } from '../../src/saga/internal/index.ts';
 import { inTransaction } from '../../src/saga/postgres/index.ts';
+import { downgrade } from '../support/older-schema.ts';
 import { LIMITS } from '../support/orders.ts';
 import { pagesRead } from '../support/plans.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -30,7 +30,7 @@ describe('the orders of a period', () => {
 
   it('are those that 0.6.0 finds, among rows from before and after the migration', async () => {
     const { pool } = database;
-    await downgrade(pool);
+    await downgrade(pool, SCHEMA_OF_0_6_0);
     await addOrders(pool, 1, 200);
     await changeMoney(pool, 1, 200, 'before');
     await migrate('orders', database.url);
@@ -65,7 +65,7 @@ describe('the orders of a period', () => {
   it('include what a role writes that got its grants before the migration', async () => {
     const { pool } = database;
     const role = `shop_${randomUUID().slice(0, 8)}`;
-    await downgrade(pool);
+    await downgrade(pool, SCHEMA_OF_0_6_0);
     await pool.query(
       `create role ${role}; grant usage on schema public to ${role}; grant all on all tables in schema public to ${role}`,
     );
@@ -122,17 +122,6 @@ describe('the orders of a period', () => {
     assert.equal(rowCount, 1);
   });
 });
-
-async function downgrade(pool: pg.Pool): Promise<void> {
-  const folder = new URL('../../migrations/orders', import.meta.url);
-  await inTransaction(pool, async (tx) => {
-    await tx.query('drop schema public cascade; create schema public');
-    await tx.query(
-      `create table schema_versions (version bigint primary key, name text, md5 text, run_at timestamptz)`,
-    );
-    await migratorOf(tx, { folder, table: 'schema_versions' }).migrate(SCHEMA_OF_0_6_0);
-  });
-}
 
 /** The order `n` is placed in the hour `n`. */
 const numbered = (first: number, last: number): string => `(

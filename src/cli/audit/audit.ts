@@ -15,19 +15,17 @@ import { createComparison } from './compare.ts';
 import type { Sources } from './compare.ts';
 import { openCsv } from './csv.ts';
 import type { CsvFile } from './csv.ts';
+import { FINDING_COLUMNS } from './finding.ts';
 import type { Finding } from './finding.ts';
+import { PROGRESS_MS, scopeInWords, scopeOf } from './options.ts';
 import type { AuditOptions } from './options.ts';
 import { createAuditedOrders } from './orders.ts';
 import { createRetryingReader } from './retrying-reader.ts';
 import { listPayments, strayFinding } from './payments.ts';
 import type { Payment } from './payments.ts';
-import { periodInWords, periodOf } from './period.ts';
 import { createReport } from './report.ts';
 import { shortPayments } from './short-payments.ts';
 import { ordersBehindFeed } from './orders-behind-feed.ts';
-
-/** Often enough for a person, and rare enough for a log. */
-const PROGRESS_MS = 3_000;
 
 /** `audit`: compares every order of a period with both services and the provider. */
 export async function audit(
@@ -35,10 +33,7 @@ export async function audit(
   options: AuditOptions,
 ): Promise<ExitCode> {
   const { note } = terminal;
-  const scope = {
-    ...periodOf(options.from, options.to, new Date(), options.timeZone),
-    tenant: options.tenant,
-  };
+  const scope = scopeOf(options);
   const deployment = await findDeployment(env, USES.audit);
   const { config, stackFolder } = deployment;
   requireNamed(
@@ -63,16 +58,14 @@ export async function audit(
     onRead: () => void (seen.orders += 1),
   };
   const report = createReport(terminal, scope);
-  let csv: CsvFile | undefined;
+  let csv: CsvFile<Finding> | undefined;
   let progress: NodeJS.Timeout | undefined;
   try {
     const alsoChanged = await ordersBehindFeed(sources, scope);
     const count = await sources.orders.count(alsoChanged);
-    if (options.csv !== undefined) csv = await openCsv(options.csv);
-    const whose =
-      scope.tenant === undefined ? 'all tenants' : `the tenant ${JSON.stringify(scope.tenant)}`;
+    if (options.csv !== undefined) csv = await openCsv('--csv', options.csv, FINDING_COLUMNS);
     note(
-      `Auditing ${count} ${count === 1 ? 'order' : 'orders'} of ${whose} ${periodInWords(scope, options.timeZone)} …`,
+      `Auditing ${count} ${count === 1 ? 'order' : 'orders'} ${scopeInWords(scope, options.timeZone)} …`,
     );
     progress = setInterval(
       () => note(`${seen.orders} of ${count} orders and ${seen.payments} payments read …`),

@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { integer } from '../arguments.ts';
 import { withJson } from '../command.ts';
@@ -13,9 +14,13 @@ provider. It also finds the provider's payments that have no order. It prints ea
 and exits with 5 if there is a difference. It needs the worker's DATABASE_URL, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL
 and INVENTORY_TOKEN. By default it uses the stack on DATA_DIR.
 
+With --movements, it compares nothing. It writes each charge, refund, later failure, dispute and payment outside of the
+period, and prints their totals per currency. That needs only DATABASE_URL.
+
 Examples:
   npx order-saga audit
   npx order-saga audit --from 2026-01-01 --to 2026-01-31 --csv january.csv
+  npx order-saga audit --from 2026-01-01 --to 2026-01-31 --movements january-movements.csv
   npx order-saga audit --tenant acme --json | jq .totals
 ${EXIT_CODES_HELP}`;
 
@@ -40,8 +45,18 @@ export function addAuditCommand(program: Command, run: Run): void {
       `the most charges to read per second; default: ${DEFAULT_RATE} if the payment service has a provider`,
       integer(1, 10_000),
     )
+    .addOption(
+      new Option(
+        '--movements <file>',
+        'write one dated row per movement of money to this file, in place of the comparison',
+      ).conflicts(['csv', 'rate']),
+    )
     .addHelpText('after', HELP)
     .action((options: AuditOptions) =>
-      run(options, async (context) => (await import('./audit.ts')).audit(context, options)),
+      run(options, async (context) =>
+        options.movements === undefined
+          ? (await import('./audit.ts')).audit(context, options)
+          : (await import('./movements.ts')).exportMovements(context, options.movements, options),
+      ),
     );
 }

@@ -1,5 +1,7 @@
+import { netOf } from '../../domain/account/index.ts';
 import type { Amounts } from '../../domain/account/index.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { CsvColumns } from './csv.ts';
 
 /** The audit's result for one order, or for a payment that belongs to none. */
 export interface Finding extends Amounts {
@@ -26,3 +28,21 @@ export const findingFor = (
   ...amounts,
   differences,
 });
+
+export const FINDING_COLUMNS: CsvColumns<Finding> = {
+  order_id: ({ orderId }) => orderId,
+  tenant: ({ order }) => order?.tenant,
+  reference: ({ order }) => order?.reference,
+  user_id: ({ order }) => order?.userId,
+  created_at: ({ createdAt }) => createdAt.toISOString(),
+  status: ({ order }) => order?.status ?? 'no-order',
+  attention: ({ order }) => order?.attention.join(' '),
+  payment_id: ({ paymentId }) => paymentId,
+  currency: ({ currency }) => currency,
+  amount: ({ order }) => order?.input.amountMinor,
+  charged: ({ charged }) => charged,
+  refunded: ({ refunded }) => refunded,
+  disputed: ({ disputed }) => disputed,
+  net: netOf,
+  differences: ({ differences }) => differences.join(' | '),
+};

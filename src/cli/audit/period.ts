@@ -56,6 +56,17 @@ export function periodInWords({ from, to }: Period, zone = 'UTC'): string {
   return `from ${text(firstMs)} to ${text(lastMs)}${zone === 'UTC' ? '' : ` in ${zone}`}`;
 }
 
+/** Writes times with the zone's offset, such as 2026-02-01T08:30:00.000+09:00, so that their day is the shop's. */
+export function isoTimesIn(zone = 'UTC'): (time: string) => string {
+  const format = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' });
+  return (time) => {
+    const ms = Date.parse(time);
+    const offset = /(?<=GMT)(?!\+00:00)[+-]\d\d:\d\d/.exec(format.format(ms))?.[0] ?? 'Z';
+    const aheadMs = -Date.parse(`1970-01-01T00:00:00${offset}`);
+    return new Date(ms + aheadMs).toISOString().replace('Z', offset);
+  };
+}
+
 /** A zone's date at a moment, as the start of that date in UTC. */
 function dateIn(zone: string, ms: number): number {
   const parts = new Intl.DateTimeFormat('en-US', { timeZone: zone }).formatToParts(ms);

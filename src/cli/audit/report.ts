@@ -113,7 +113,7 @@ export function createReport({ json, out, paint }: Terminal, scope: PeriodFilter
 }
 
 /** A sum that a JSON reader would round becomes a string. */
-const exactly = (_name: string, value: unknown): unknown =>
+export const exactly = (_name: string, value: unknown): unknown =>
   typeof value !== 'bigint'
     ? value
     : Number.isSafeInteger(Number(value))

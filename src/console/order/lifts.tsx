@@ -5,7 +5,7 @@ import type { MoneyAction } from '../../domain/account/index.ts';
 import type { OrderDocument } from '../documents.ts';
 import { Time } from '../labels.tsx';
 import type { Call } from './calls.ts';
-import { subjectOf } from './timeline.ts';
+import { subjectOf } from './money-entries.ts';
 
 export function LiftNotices(facts: OrderFacts) {
   const { order } = facts;

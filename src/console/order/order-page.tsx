@@ -17,7 +17,12 @@ import { DecideDialog } from './decide-dialog.tsx';
 import { FailedDelivery } from './failed-delivery.tsx';
 import { InstructionNotices } from './instruction-notices.tsx';
 import { LiftNotices } from './lifts.tsx';
-import { DisputeNotice, OverpaidNotice, ReturnedNotices } from './money-notices.tsx';
+import {
+  DisputeNotice,
+  DuplicateNotice,
+  OverpaidNotice,
+  ReturnedNotices,
+} from './money-notices.tsx';
 import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.tsx';
 import { RedactDialog } from './redact-dialog.tsx';
 import { RefundDialog } from './refund-dialog.tsx';
@@ -64,7 +69,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
     );
   }
 
-  const { order, refunds, deliveries } = data;
+  const { order, refunds, deliveries, movements } = data;
   const refundable = refundableOf(order);
   const canChange = !tokens.caller.readOnly;
   const calls = callsOf(data);
@@ -116,6 +121,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
         onAcknowledge={() => show({ Dialog: AcknowledgeDialog })}
       />
       <LiftNotices order={order} refunds={refunds} />
+      <DuplicateNotice order={order} />
       <DisputeNotice order={order} />
       <ReturnedNotices order={order} />
       {calls.filter(hasDebt).map((call) => (
@@ -141,7 +147,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           <Metadata order={order} />
         </div>
         <Timeline
-          entries={timelineOf(order, refunds, deliveries)}
+          entries={timelineOf(order, refunds, deliveries, movements)}
           showFailed={(delivery) => (
             <FailedDelivery
               key={order.redactedAt}

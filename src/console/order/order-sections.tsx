@@ -7,7 +7,7 @@ import { Facts, Folded, Time, Verbatim } from '../labels.tsx';
 import { LINKS } from '../route.ts';
 import { unitsOf } from './returned-items.tsx';
 import { reasonText, stepName } from './timeline.ts';
-import type { Entry } from './timeline.ts';
+import type { Entry } from './timeline-entry.ts';
 
 interface OrderProps {
   readonly order: OrderDocument;
@@ -42,10 +42,11 @@ export function Timeline({ entries, showFailed }: TimelineProps) {
   return (
     <Card title="Timeline">
       <ol class="timeline">
-        {entries.map(({ at, title, tone, facts = {}, details, failed }, index) => {
+        {entries.map(({ at, title, tone, amount, facts = {}, details, failed }, index) => {
           const head = (
             <>
               <strong>{title}</strong>
+              {amount && <span class="moved">{amount}</span>}
               {details && <span class="more">Details</span>}
               {at !== undefined && <Time at={at} />}
             </>

@@ -1,7 +1,6 @@
 /** Puts everything that happened to an order into one list. */
-import type { OrderFacts } from '../../client/instructions.ts';
 import { causeText, shopNameOf, verbsOf } from '../../client/order.ts';
-import type { MoneyAction } from '../../domain/account/index.ts';
+import type { Movement } from '../../domain/account/index.ts';
 import { declaredNameOf, isShopStep } from '../../domain/added-steps.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { unitsInWords } from '../../domain/items.ts';
@@ -15,23 +14,9 @@ import type {
   RefundDocument,
   StepDocument,
 } from '../documents.ts';
-
-export type Tone = 'good' | 'bad' | 'busy' | 'calm';
-
-/** An entry's values, by label. Those without a value are not shown. */
-type Facts = Readonly<Record<string, string | number | null | undefined>>;
-
-export interface Entry {
-  /** ISO 8601. Some stored steps have no times. */
-  readonly at: string | undefined;
-  readonly title: string;
-  readonly tone: Tone;
-  readonly facts?: Facts;
-  /** Keys, IDs and raw errors. They are folded away. */
-  readonly details?: Facts;
-  /** A delivery whose last attempt has failed. */
-  readonly failed?: DeliveryDocument;
-}
+import { failureEvent, ofMoneyAction, withMovements } from './money-entries.ts';
+import { actorOf } from './timeline-entry.ts';
+import type { Entry, Tone } from './timeline-entry.ts';
 
 /** The text and tone for each state of a step or compensation. One that has not begun has no entry. */
 const RESULTS: Readonly<Record<string, readonly [string, Tone]>> = {
@@ -76,30 +61,31 @@ export function timelineOf(
   order: OrderDocument,
   refunds: readonly RefundDocument[],
   deliveries: readonly DeliveryDocument[],
+  movements: readonly Movement[],
 ): readonly Entry[] {
+  const facts = { order, refunds };
   const sequences = [
     ofOrder(order),
     ofCancel(order),
     ofDispute(order),
-    ...refunds.map((refund) => ofRefund(refund, order.tenant)),
-    (order.moneyActions ?? []).map((one) => ofMoneyAction(one, order, refunds)),
+    ...refunds.flatMap((refund) => ofRefund(refund, order.tenant, movements)),
+    (order.moneyActions ?? []).map((one) => ofMoneyAction(one, facts)),
     ...deliveries.map(ofDelivery),
   ];
-  return sequences
-    .flatMap(withSortKeys)
-    .sort((one, other) => one.key - other.key)
-    .map(({ entry }) => entry)
-    .reverse();
+  return withMovements(sequences.flatMap(withSortKeys), movements, facts).sort(bySortKey).reverse();
 }
 
 /** A sequence keeps its order, also if times are missing or come from different clocks. */
-function withSortKeys(entries: readonly Entry[]): { entry: Entry; key: number }[] {
-  let key = 0;
+function withSortKeys(entries: readonly Entry[]): Entry[] {
+  let sortKey = 0;
   return entries.map((entry) => {
-    if (entry.at !== undefined) key = Math.max(key, Date.parse(entry.at));
-    return { entry, key };
+    if (entry.at !== undefined) sortKey = Math.max(sortKey, Date.parse(entry.at));
+    return { ...entry, sortKey };
   });
 }
+
+const bySortKey = ({ sortKey: one = 0 }: Entry, { sortKey: other = 0 }: Entry): number =>
+  one - other;
 
 function ofOrder(order: OrderDocument): Entry[] {
   const { status, reason, steps, createdAt, updatedAt } = order;
@@ -116,7 +102,7 @@ function ofOrder(order: OrderDocument): Entry[] {
   return [
     { at: createdAt, title: 'Order placed', tone: 'calm' },
     ...steps.flatMap((step) => ofStep(stepName(order, step), step)),
-    ...compensations.sort((one, other) => one.key - other.key).map(({ entry }) => entry),
+    ...compensations.sort(bySortKey),
     ...(isFinal(status) ? [end] : []),
   ];
 }
@@ -149,7 +135,13 @@ function ofStep(name: string, step: StepDocument): Entry[] {
     'Last error': step.lastError,
     Key: step.key,
   };
-  const end = { at: endedAt ?? startedAt, title: `${name} ${result}`, tone, details };
+  const end = {
+    at: endedAt ?? startedAt,
+    title: `${name} ${result}`,
+    tone,
+    details,
+    ...(state === 'done' && { event: step.key }),
+  };
   if (waitingSince === undefined) return [end];
   const whom = WAITS_FOR[step.name];
   const title = whom ? `${name} waiting for ${whom}` : `Waiting for ${shopNameOf(step.name)}`;
@@ -170,12 +162,24 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
     title: `${title} (compensation)`,
     tone,
     details: { 'Last error': step.compensationLastError, Key: step.compensationKey },
+    ...(step.compensationState === 'done' && { event: step.compensationKey }),
   };
   return withActions(name, step, [entry], step.compensationState === 'stuck');
 }
 
-function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
-  const { refundId, amount, status, steps, reason, restock, failureCode } = refund;
+/** @returns sequences. The movements add what the provider has paid. */
+function ofRefund(
+  refund: RefundDocument,
+  tenant: string,
+  movements: readonly Movement[],
+): Entry[][] {
+  const { refundId, providerRefundId, status, steps, reason, restock, failureCode } = refund;
+  const isOurs = refund.origin === 'api' && steps.length > 0;
+  // Any other document may be only the part of a provider's refund that has paid no debt.
+  const whole = movements.find(
+    ({ providerId }) => !isOurs && providerId !== undefined && providerId === providerRefundId,
+  );
+  const amount = whole ? Math.abs(whole.amount) : refund.amount;
   const name = amount === 0 ? 'Return' : `Refund of ${formatMoney(amount, refund.currency)}`;
   const request: Entry = {
     at: refund.createdAt,
@@ -183,27 +187,27 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
       refund.origin === 'provider'
         ? `${name} made at the provider`
         : `${name} requested${restock && amount > 0 ? ', with restock' : ''}`,
-    tone: refund.origin === 'provider' && status === 'succeeded' ? 'good' : 'calm',
+    tone: 'calm',
     facts: {
-      // Without steps, no request of ours is known.
-      ...(steps.length > 0 && actorOf(refund, `Tenant token ${tenant}`)),
+      ...(isOurs && actorOf(refund, `Tenant token ${tenant}`)),
       Reason: reason,
       Replaces: refund.replaces,
       Items: restock ? unitsInWords(refund.items) || 'None were still out' : undefined,
       'Pending at the provider':
         refund.pendingReason ?? (status === 'pending' && steps.length === 0 ? 'yes' : undefined),
     },
-    details: { ID: refundId, 'Provider ID': refund.providerRefundId },
+    details: { ID: refundId, 'Provider ID': providerRefundId },
   };
   const failure: Entry = {
-    at: refund.updatedAt,
+    at: refund.failedAt ?? refund.updatedAt,
     title: `${name} failed`,
     tone: 'bad',
     facts: { Reason: failureCode && reasonText(failureCode) },
     details: { 'Failure code': failureCode },
+    event: failureEvent(isOurs ? refundId : providerRefundId),
   };
   // A withdrawal has its own entry.
-  const hasFailed = status === 'failed' && failureCode !== 'withdrawn';
+  const failures = failureCode === 'withdrawn' ? [] : [failure];
   const ofSteps = steps.flatMap((step) => {
     if (step.name === 'refund' && amount === 0) return [];
     const what = step.name === 'refund' ? name : 'Restock';
@@ -214,7 +218,11 @@ function ofRefund(refund: RefundDocument, tenant: string): Entry[] {
     const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
     return withActions(what, step, entries, step.state === 'stuck');
   });
-  return [request, ...ofSteps, ...(hasFailed ? [failure] : [])];
+  const isMovement = !isOurs && (whole !== undefined || providerRefundId === undefined);
+  const entries = [...(isMovement ? [] : [request]), ...ofSteps];
+  // Its step now shows the payment outside, which came after the failure.
+  if (refund.failedAt !== undefined) return [entries, failures];
+  return [[...entries, ...(status === 'failed' ? failures : [])]];
 }
 
 /** Operator actions follow a call that is still stuck, and precede its end otherwise. */
@@ -240,44 +248,6 @@ function withActions(
     .map((at): Entry => ({ at, title: `Retry failed: ${name}`, tone: 'bad' }));
   if (isStuck) return [...entries, ...actions, ...rejections];
   return [...entries.slice(0, -1), ...actions, ...entries.slice(-1)];
-}
-
-const MONEY_ACTIONS: Readonly<Record<MoneyAction['action'], string>> = {
-  hold: 'Operator placed a hold',
-  lift: 'Operator lifted the hold',
-  withdraw: 'Operator withdrew',
-  decide: 'Operator decided',
-  acknowledge: 'Operator acknowledged that the customer may be paid twice',
-};
-
-function ofMoneyAction(
-  one: MoneyAction,
-  order: OrderDocument,
-  refunds: readonly RefundDocument[],
-): Entry {
-  const { action, amount, paidBy, inAdditionTo, causes } = one;
-  const money = (minor: number): string => formatMoney(minor, order.currency);
-  const subject = action === 'acknowledge' ? '' : `: ${subjectOf(one, { order, refunds })}`;
-  return {
-    at: one.at,
-    title: `${MONEY_ACTIONS[action]}${subject}`,
-    tone: 'calm',
-    facts: {
-      ...actorOf(one, 'No token on record'),
-      Reason: one.why,
-      'No longer owed': amount === undefined ? undefined : money(amount),
-      'Paid by': paidBy?.map((part) => `${money(part.amount)} of ${part.id}`).join(', '),
-      'Other money': inAdditionTo?.join(', '),
-      'Too much': causes?.map((cause) => money(cause.amount)).join(', '),
-    },
-  };
-}
-
-/** The call that an action is about, such as "Refund of $10.00". */
-export function subjectOf({ refundId }: MoneyAction, { order, refunds }: OrderFacts): string {
-  if (refundId === undefined) return verbsOf(order.steps, 'payment').compensate;
-  const refund = refunds.find((one) => one.refundId === refundId);
-  return refund ? `Refund of ${formatMoney(refund.amount, order.currency)}` : refundId;
 }
 
 function ofDelivery(delivery: DeliveryDocument): Entry[] {
@@ -320,15 +290,4 @@ function labelledCall(name: string, call: 'run' | 'compensate'): string | undefi
   const label = step?.labels[call];
   // A label defaults to the activity's name, such as `bookCourier`, which is no verb.
   return label === undefined || label === step?.[call] ? undefined : `${label} ${shopNameOf(name)}`;
-}
-
-/** Only the token is verified. Anyone can type any `who`, and it defaults to the token's name. */
-function actorOf(
-  { who, operator }: { who?: string | null; operator?: string | null },
-  withoutOperator: string,
-): Facts {
-  return {
-    By: operator ? `Operator token ${operator}` : withoutOperator,
-    'Typed name': who && who !== operator ? `“${who}” (not verified)` : undefined,
-  };
 }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { orderPath } from '../../client/paths.ts';
 import type { CallOptions } from '../../client/types.ts';
+import type { Movement } from '../../domain/account/index.ts';
 import { isFinal } from '../../saga/model/index.ts';
 import type { DeliveryDocument, OrderDocument, RefundDocument } from '../documents.ts';
 import { shopOf } from '../shop.ts';
@@ -15,6 +16,7 @@ export interface OrderDetails {
   readonly order: OrderDocument;
   readonly refunds: readonly RefundDocument[];
   readonly deliveries: readonly DeliveryDocument[];
+  readonly movements: readonly Movement[];
   /** When the read began, by `performance.now`. */
   readonly readAt: number;
 }
@@ -36,12 +38,13 @@ export function useOrder(orderId: string, token: string): FollowedOrder {
 
   async function load(options: CallOptions = {}): Promise<OrderDetails> {
     const readAt = performance.now();
-    const [order, refunds, { deliveries }] = await Promise.all([
+    const [order, refunds, { deliveries }, { movements }] = await Promise.all([
       shop.orders.get(orderId, options),
       shop.refunds.list(orderId, options),
       shop.request<Pick<OrderDetails, 'deliveries'>>(`${orderPath(orderId)}/deliveries`, options),
+      shop.request<Pick<OrderDetails, 'movements'>>(`${orderPath(orderId)}/movements`, options),
     ]);
-    return { order, refunds, deliveries, readAt };
+    return { order, refunds, deliveries, movements, readAt };
   }
 
   async function read(): Promise<OrderDetails> {

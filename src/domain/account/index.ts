@@ -45,6 +45,10 @@ export {
   sagaMoneyStatement,
 } from './money-statement.ts';
 export type { OrderMoney } from './money-statement.ts';
+export { MOVEMENT_KINDS } from './movement.ts';
+export type { EndedRefund, Movement, MovementKind } from './movement.ts';
+export { movementsOf } from './movements.ts';
+export type { DisputeChange } from './movements.ts';
 export { outsideRefund } from './order-money.ts';
 export type { Money, OtherRefund } from './order-money.ts';
 export { readOf } from './outdated-view.ts';

@@ -229,7 +229,7 @@ function dueOf(
 }
 
 /** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
-function wasRefunded(order: OrderFacts): boolean {
+export function wasRefunded(order: OrderFacts): boolean {
   const payment = paymentStepOf(order);
   if (payment === undefined) return false;
   const isReversed =

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Debt } from '../../../src/domain/account/index.ts';
 import type { RefundDocument } from '../../../src/orders/documents.ts';
+import { assertMovementsAddUp } from '../../support/movements.ts';
 import { loseRows } from '../../support/records.ts';
 import { resetToStart } from '../../support/reset.ts';
 import { shortTimeoutStack } from '../../support/stack.ts';
@@ -20,9 +21,11 @@ describe('the account of an order of $45', () => {
   let receiver: Receiver;
   let endpoint: string;
   let order: StuckOrder;
+  let begunAt: string;
 
   before(async () => {
     [stack, receiver] = await Promise.all([shortTimeoutStack(), startReceiver()]);
+    begunAt = new Date().toISOString();
     const { json } = await stack.send('/webhook-endpoints', { body: { url: receiver.url } });
     endpoint = `/webhook-endpoints/${String(json['id'])}`;
   });
@@ -523,5 +526,9 @@ describe('the account of an order of $45', () => {
         await assertWithdrawn(refund);
       });
     }
+  });
+
+  describe('after all of these', () => {
+    it('has movements that add up to the audit’s net', () => assertMovementsAddUp(stack, begunAt));
   });
 });

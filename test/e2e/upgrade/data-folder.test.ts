@@ -4,6 +4,7 @@ import { freePort } from '../../../src/platform/http/free-port.ts';
 import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
 import { createProgram } from '../../faults/program.ts';
 import { stackOf } from '../../support/launched-stack.ts';
+import { assertMovementsAddUp } from '../../support/movements.ts';
 import type { Placed } from '../../support/placed.ts';
 import { execute } from '../../support/process.ts';
 import { unreplayable } from '../../support/replay.ts';
@@ -169,6 +170,9 @@ for (const release of RELEASES) {
 
       assert.doesNotMatch(stack.output(), /A workflow task fails|An activity has a bug/);
     });
+
+    it('exports movements that add up to the audit’s net', () =>
+      assertMovementsAddUp(stack, '2020-01-01T00:00:00.000Z'));
 
     it('can replay every history, whichever build wrote it', async () => {
       assert.deepEqual(await unreplayable(stack.temporal), []);

@@ -1,0 +1,120 @@
+/** The timeline's entries for the movements of money, and for what operators have said about it. */
+import type { OrderFacts } from '../../client/instructions.ts';
+import { verbsOf } from '../../client/order.ts';
+import type { MoneyAction, Movement, MovementKind } from '../../domain/account/index.ts';
+import { formatMoney } from '../../domain/money.ts';
+import { actorOf } from './timeline-entry.ts';
+import type { Entry, Tone } from './timeline-entry.ts';
+
+export const failureEvent = (refund: string | undefined): string => `failed ${refund}`;
+
+const eventOf = ({ kind, callKey, refundId, providerId }: Movement): string | undefined =>
+  kind === 'refund-failed' ? failureEvent(refundId ?? providerId) : callKey;
+
+/** Adds each movement to the entry of its call or its failure. Any other gets an entry of its own. */
+export function withMovements(
+  entries: readonly Entry[],
+  movements: readonly Movement[],
+  facts: OrderFacts,
+): Entry[] {
+  const all = [...entries];
+  for (const movement of movements) {
+    const own = ofMovement(movement, facts);
+    const index = all.findIndex(({ event }) => event !== undefined && event === eventOf(movement));
+    const same = all[index];
+    if (same === undefined) all.push(own);
+    else {
+      all[index] = {
+        ...own,
+        ...same,
+        facts: { ...same.facts, ...own.facts },
+        details: { ...same.details, ...own.details },
+      };
+    }
+  }
+  return all;
+}
+
+const TITLES: Readonly<
+  Record<MovementKind, (amount: string, movement: Movement) => readonly [string, Tone]>
+> = {
+  charge: (amount) => [`Charge of ${amount} made at the provider`, 'good'],
+  refund: (amount, { origin }) => [
+    `Refund of ${amount} ${origin === 'api' ? 'succeeded' : 'made at the provider'}`,
+    'good',
+  ],
+  'refund-failed': (amount) => [`Refund of ${amount} failed`, 'bad'],
+  dispute: (amount) => [`${amount} taken back by a dispute`, 'bad'],
+  'dispute-returned': (amount) => [`${amount} of a dispute returned to the shop`, 'good'],
+  outside: (amount) => [`${amount} paid outside the provider`, 'calm'],
+};
+
+function ofMovement(movement: Movement, facts: OrderFacts): Entry {
+  const { at, kind, amount, providerId, refundId } = movement;
+  const money = formatMoney(Math.abs(amount), facts.order.currency);
+  const [title, tone] = TITLES[kind](money, movement);
+  const details = { ...(refundId && { ID: refundId }), 'Provider ID': providerId };
+  return {
+    at,
+    sortKey: Date.parse(at),
+    title,
+    tone,
+    amount: `${amount > 0 ? '+' : '−'}${money}`,
+    facts: { Pays: paidBy(movement, facts) },
+    ...((refundId ?? providerId) && { details }),
+  };
+}
+
+/** The debts that a movement has paid, such as "$10.00 of the refund REF-…". */
+function paidBy(
+  { kind, providerId, refundId }: Movement,
+  { order }: OrderFacts,
+): string | undefined {
+  if (kind === 'outside') return refundId && `The refund ${refundId}`;
+  if (kind !== 'refund') return undefined;
+  const parts = (order.debts ?? [])
+    .filter((debt) => debt.refundId !== refundId)
+    .flatMap((debt) =>
+      debt.paidBy
+        .filter(({ id }) => id !== undefined && (id === providerId || id === refundId))
+        .map(({ amount }) => {
+          const what = debt.refundId ? `the refund ${debt.refundId}` : 'the payment';
+          return `${formatMoney(amount, order.currency)} of ${what}`;
+        }),
+    );
+  return parts.join(', ') || undefined;
+}
+
+const MONEY_ACTIONS: Readonly<Record<MoneyAction['action'], string>> = {
+  hold: 'Operator placed a hold',
+  lift: 'Operator lifted the hold',
+  withdraw: 'Operator withdrew',
+  decide: 'Operator decided',
+  acknowledge: 'Operator acknowledged that the customer may be paid twice',
+};
+
+export function ofMoneyAction(one: MoneyAction, { order, refunds }: OrderFacts): Entry {
+  const { action, amount, paidBy, inAdditionTo, causes } = one;
+  const money = (minor: number): string => formatMoney(minor, order.currency);
+  const subject = action === 'acknowledge' ? '' : `: ${subjectOf(one, { order, refunds })}`;
+  return {
+    at: one.at,
+    title: `${MONEY_ACTIONS[action]}${subject}`,
+    tone: 'calm',
+    facts: {
+      ...actorOf(one, 'No token on record'),
+      Reason: one.why,
+      'No longer owed': amount === undefined ? undefined : money(amount),
+      'Paid by': paidBy?.map((part) => `${money(part.amount)} of ${part.id}`).join(', '),
+      'Other money': inAdditionTo?.join(', '),
+      'Too much': causes?.map((cause) => money(cause.amount)).join(', '),
+    },
+  };
+}
+
+/** The call that an action is about, such as "Refund of $10.00". */
+export function subjectOf({ refundId }: MoneyAction, { order, refunds }: OrderFacts): string {
+  if (refundId === undefined) return verbsOf(order.steps, 'payment').compensate;
+  const refund = refunds.find((one) => one.refundId === refundId);
+  return refund ? `Refund of ${formatMoney(refund.amount, order.currency)}` : refundId;
+}

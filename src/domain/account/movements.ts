@@ -1,0 +1,89 @@
+/**
+ * The dated movements of an order's money. Each is booked when the order first knew of it, so no later event changes it.
+ * A refund that is pending in January and succeeds in February belongs to February.
+ */
+import { amountDisputed } from '../dispute.ts';
+import type { OrderDispute } from '../payment-contract.ts';
+import { amountCapturedOf, paymentStepOf, seenAtMs } from './money-facts.ts';
+import type { PaymentRecord } from './money-facts.ts';
+import { isKnownCharged } from './money-statement.ts';
+import { earliest, msOf } from './movement.ts';
+import type { Booked, EndedRefund, Movement } from './movement.ts';
+import { wasRefunded } from './order-money.ts';
+import { promisedOutside } from './outside-payments.ts';
+import { refundMovements } from './refund-movements.ts';
+import type { DatedOrder } from './resolved.ts';
+
+/** The payment's dispute as the order saw it at one time. Its amount is the sum of all that stand. */
+export interface DisputeChange extends Pick<OrderDispute, 'id' | 'status' | 'amount'> {
+  readonly at: string;
+}
+
+/** @returns oldest first. Those at the provider add up to what the provider has kept of the payment. */
+export function movementsOf(
+  order: DatedOrder,
+  refunds: readonly EndedRefund[],
+  record: PaymentRecord | null,
+  disputes: readonly DisputeChange[],
+): Movement[] {
+  const charge = chargeOf(order, record);
+  const outside = promisedOutside(order, refunds, record).map(
+    ({ at, amount, ...debt }): Booked => ({
+      atMs: Date.parse(at),
+      kind: 'outside',
+      amount: -amount,
+      ...debt,
+    }),
+  );
+  return [
+    ...(charge ? [charge] : []),
+    ...refundMovements(order, refunds, record, charge?.amount ?? 0),
+    ...disputeMovements(disputes),
+    ...outside,
+  ]
+    .filter(({ amount }) => amount !== 0)
+    .sort((one, other) => one.atMs - other.atMs)
+    .map(({ atMs, ...movement }) => ({
+      // Temporal's clock may lag. A period that ends before the order was placed would not look at it.
+      at: new Date(Math.max(atMs, order.createdAt.getTime())).toISOString(),
+      ...movement,
+    }));
+}
+
+/** A call without a response may have charged. The order learns that from a read, or from its compensation. */
+function chargeOf(order: DatedOrder, record: PaymentRecord | null): Booked | undefined {
+  const steps = order.steps ?? [];
+  const payment = paymentStepOf(order);
+  const call = steps.find(({ name }) => name === 'capture') ?? payment;
+  const isDone = order.status === 'confirmed' || isKnownCharged(steps);
+  const timeOf = (at: string | undefined): number => msOf(at) ?? order.createdAt.getTime();
+  const atMs = earliest(
+    seenAtMs(record, 'charge'),
+    isDone ? timeOf(call?.endedAt) : undefined,
+    order.partialCapture && timeOf(payment?.compensationStartedAt ?? call?.endedAt),
+    wasRefunded(order) ? timeOf(payment?.compensationEndedAt) : undefined,
+  );
+  if (atMs === undefined) return undefined;
+  const providerId = payment?.details?.['paymentId'];
+  return {
+    atMs,
+    kind: 'charge',
+    amount: amountCapturedOf(order, record) ?? order.input.amountMinor,
+    ...(typeof providerId === 'string' && { providerId }),
+    ...(isDone && call && { callKey: call.key }),
+  };
+}
+
+/** A dispute takes $10, and a second one makes it $15. If the shop wins the second, $5 comes back under its ID. */
+const disputeMovements = (changes: readonly DisputeChange[]): Booked[] =>
+  changes.map((change, index) => {
+    const before = changes[index - 1];
+    const amount = amountDisputed(before) - amountDisputed(change);
+    const isReturn = before !== undefined && amount > 0;
+    return {
+      atMs: Date.parse(change.at),
+      kind: isReturn ? 'dispute-returned' : 'dispute',
+      amount,
+      providerId: (isReturn ? before : change).id,
+    };
+  });
