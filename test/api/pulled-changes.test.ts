@@ -1,22 +1,21 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { OrderSaga } from '../../src/client/index.ts';
 import { command, jsonOf } from '../cli/command.ts';
-import { ROOT } from '../support/build.ts';
-import { blocksOf } from '../support/shell.ts';
-import { insertOrder } from '../webhooks/support.ts';
+import { openRecipes } from '../support/after-checkout.ts';
+import type { Recipes } from '../support/after-checkout.ts';
+import { insertOrder, insertRefund } from '../webhooks/support.ts';
 import { startApi } from './stack.ts';
 import type { ApiStack } from './stack.ts';
 
-const RECIPE = /^## Pull changes$[^]*?^## /m.exec(readFileSync(join(ROOT, 'docs/api.md'), 'utf8'));
+const books = (quantity: number) => [{ sku: 'BOOK', quantity }];
 
 describe('the manual’s recipe for pulling changes', () => {
   let api: ApiStack;
   let url: string;
   let shop: OrderSaga;
-  let pull: () => Promise<void>;
+  let recipes: Recipes;
 
+  const pull = () => recipes.pullOrders(shop, api.database.pool);
   const idsOf = async (sql: string): Promise<string[]> =>
     (await api.database.pool.query<{ order_id: string }>(`${sql} order by 1`)).rows.map(
       (row) => row.order_id,
@@ -28,15 +27,7 @@ describe('the manual’s recipe for pulling changes', () => {
     await api.startWorker();
     url = await api.app.listen({ port: 0, host: '127.0.0.1' });
     shop = new OrderSaga({ url, token: 'token-a' });
-    const [[tables = ''], [code = '']] = [
-      blocksOf(RECIPE?.[0] ?? '', 'sql'),
-      blocksOf(RECIPE?.[0] ?? '', 'js'),
-    ];
-    await api.database.pool.query(tables);
-    const { pullOrders } = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
-      pullOrders: (...args: unknown[]) => Promise<void>;
-    };
-    pull = () => pullOrders(shop, api.database.pool);
+    recipes = await openRecipes(api.database.pool);
   });
   after(() => api.stop());
 
@@ -89,6 +80,129 @@ describe('the manual’s recipe for pulling changes', () => {
     const confirmed = await idsOf(`select order_id from orders where status = 'confirmed'`);
     assert.ok(confirmed.length >= 9);
     assert.deepEqual(await shipped(), confirmed);
+  });
+
+  describe('for an order of two books at 1,000', () => {
+    const order = () => insertOrder(api.database.pool, 'tenant-a', { items: books(2) });
+    const refund = (orderId: string, columns: object) =>
+      insertRefund(api.database.pool, 'tenant-a', orderId, columns);
+    const dispute = (orderId: string, status: string) =>
+      api.database.pool.query(
+        `insert into order_payments values ($1, $2, '{}', false, '[]', 0, '{}')
+         on conflict (order_id) do update set view = $2`,
+        [
+          orderId,
+          {
+            version: 1,
+            state: 'charged',
+            amountCharged: 1_000,
+            providerRefunds: [],
+            dispute: { id: 'dp_1', status, amount: 1_000, reason: null },
+          },
+        ],
+      );
+    const picked = async (orderId: string) => {
+      await pull();
+      return (await recipes.pick())[orderId];
+    };
+    const PAID = { status: 'confirmed', decision: 'keep' };
+    const REJECTED = {
+      status: 'cancelled',
+      decision: 'undo',
+      reason: 'refund-failed',
+      steps: [{ name: 'refund', state: 'refused' }],
+    };
+
+    for (const [what, refunds, quantity] of [
+      ['no refund', [], 2],
+      ['a discount', [{ ...PAID, amount_minor: 999 }], 2],
+      ['the return of one', [{ ...PAID, restock: true, items: books(1) }], 1],
+      ['the return of both', [{ ...PAID, restock: true }], 0],
+      ['a full refund', [{ ...PAID, amount_minor: 1_000 }], 0],
+      ['a refund whose rest is pending', [PAID, { amount_minor: 700 }], 0],
+      ['a full refund that is stuck', [{ status: 'needs_attention', amount_minor: 1_000 }], 0],
+      ['a full refund that has failed', [{ ...REJECTED, amount_minor: 1_000 }], 0],
+    ] as const) {
+      it(`ships ${quantity} after ${what}, from a row that it has queued before, and from a late event`, async () => {
+        const orderId = await order();
+        await pull();
+
+        for (const columns of refunds) await refund(orderId, columns);
+
+        const units = quantity === 0 ? undefined : books(quantity);
+        assert.deepEqual(await picked(orderId), units);
+        assert.deepEqual(await recipes.unitsOnEvent(shop, { data: { orderId } }), units ?? []);
+      });
+    }
+
+    for (const [open, end, units] of [
+      ['needs_response', 'lost', undefined],
+      ['under_review', 'won', books(2)],
+      ['warning_needs_response', 'warning_closed', books(2)],
+    ] as const) {
+      it(`holds it back during a dispute, and ships ${units ? 'it' : 'nothing'} once that is ${end}`, async () => {
+        const orderId = await order();
+
+        await dispute(orderId, open);
+        assert.equal(await picked(orderId), undefined);
+        await dispute(orderId, end);
+
+        assert.deepEqual(await picked(orderId), units);
+      });
+    }
+
+    it('leaves its row alone once it is shipped', async () => {
+      const orderId = await order();
+      await picked(orderId);
+
+      await refund(orderId, { ...PAID, restock: true, items: books(1) });
+
+      assert.equal(await picked(orderId), undefined);
+      const sql = 'select items from shipments where order_id = $1';
+      assert.deepEqual((await api.database.pool.query(sql, [orderId])).rows, [{ items: books(2) }]);
+    });
+
+    it('skips a run while an earlier one is still reading', async () => {
+      const orderId = await order();
+      const hasRead: PromiseWithResolvers<void> = Promise.withResolvers();
+      const mayGoOn: PromiseWithResolvers<void> = Promise.withResolvers();
+      const slowShop = new OrderSaga({
+        url,
+        token: 'token-a',
+        fetch: async (...request) => {
+          const response = await fetch(...request);
+          hasRead.resolve();
+          await mayGoOn.promise;
+          return response;
+        },
+      });
+      const slow = recipes.pullOrders(slowShop, api.database.pool);
+      await hasRead.promise;
+
+      await refund(orderId, { ...PAID, amount_minor: 1_000 });
+      await pull();
+      const isQueued = (await shipped()).includes(orderId);
+      mayGoOn.resolve();
+      await slow;
+
+      assert.equal(isQueued, false);
+      assert.equal(await picked(orderId), undefined);
+    });
+
+    it('keeps its position and frees its lock if a run fails', async () => {
+      const { pool } = api.database;
+      const position = async () => (await pool.query<object>('table order_pull')).rows;
+      const before = await position();
+
+      await assert.rejects(recipes.pullOrders(new OrderSaga({ url, token: 'wrong' }), pool), {
+        type: 'unauthorized',
+      });
+
+      assert.deepEqual(await position(), before);
+      const locks = `select from pg_locks join pg_database d on d.oid = database
+        where locktype = 'advisory' and datname = current_database()`;
+      assert.equal((await pool.query(locks)).rowCount, 0);
+    });
   });
 
   it('lists an old order again after its refund, for its own tenant only', async () => {

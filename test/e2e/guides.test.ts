@@ -74,6 +74,7 @@ describe('the guides, pasted into a shell:', () => {
       const problem = await paste(take(/SOLD-OUT/));
 
       assertShownNext(problem);
+      await eventOf('order.failed', problem);
       await eventOf('order.cancelled', problem);
     });
 

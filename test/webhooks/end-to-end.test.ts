@@ -1,11 +1,20 @@
 import assert from 'node:assert/strict';
 import { command } from '../cli/command.ts';
 import { ORDER, SOLD_OUT } from '../faults/orders.ts';
+import { heal } from '../support/heal.ts';
+import { ended } from '../support/money.ts';
+import { place } from '../support/placed.ts';
+import { resetToStart } from '../support/reset.ts';
 import { sharedStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
 import { startReceiver, verify } from './support.ts';
 import type { Receiver, Respond } from './support.ts';
+
+interface Registration {
+  readonly login?: string;
+  readonly events?: readonly string[];
+}
 
 describe('webhooks, on the servers of npm start,', () => {
   let stack: RunningStack;
@@ -14,15 +23,19 @@ describe('webhooks, on the servers of npm start,', () => {
   const api = (path: string): string => `http://127.0.0.1:${stack.env['PORT'] ?? ''}${path}`;
   const deliveriesOf = async (orderId: unknown, token?: string) =>
     (await stack.get(`/orders/${String(orderId)}/deliveries`, token)).json['deliveries'] as {
+      type: string;
       status: string;
     }[];
   const workflows = async () =>
     (await stack.temporal.workflow.count(`WorkflowType = 'deliverWebhook'`)).count;
 
-  async function subscribe(respond?: Respond, login = ''): Promise<Receiver & { secret: string }> {
+  async function subscribe(
+    respond?: Respond,
+    { login = '', events }: Registration = {},
+  ): Promise<Receiver & { secret: string }> {
     const receiver = await startReceiver(respond);
     const { json } = await stack.send('/webhook-endpoints', {
-      body: { url: receiver.url.replace('//', `//${login}`) },
+      body: { url: receiver.url.replace('//', `//${login}`), events },
     });
     cleanUps.push(async () => {
       const headers = { authorization: 'Bearer demo-token' };
@@ -39,7 +52,9 @@ describe('webhooks, on the servers of npm start,', () => {
   afterEach(() => Promise.all(cleanUps.splice(0).map((cleanUp) => cleanUp())));
 
   it('carry the order’s document, and cost no workflow if they are accepted at once', async () => {
-    const { received, secret } = await subscribe();
+    const { received, secret } = await subscribe(undefined, {
+      events: ['order.confirmed', 'order.cancelled'],
+    });
     const before = await workflows();
     const other = await stack.post(ORDER, { token: 'other-token' });
 
@@ -64,6 +79,7 @@ describe('webhooks, on the servers of npm start,', () => {
   for (const [body, type, statuses] of [
     [ORDER, 'order.confirmed', ['processing', 'confirmed']],
     [SOLD_OUT, 'order.cancelled', ['compensating', 'cancelled']],
+    [SOLD_OUT, 'order.failed', ['processing', 'cancelled']],
     [
       { ...ORDER, paymentMethod: 'pm_requires_action' },
       'order.requires_action',
@@ -71,7 +87,7 @@ describe('webhooks, on the servers of npm start,', () => {
     ],
   ] as const) {
     it(`make an order wait while its ${type} cannot be written`, async () => {
-      const { received, secret } = await subscribe();
+      const { received, secret } = await subscribe(undefined, { events: [type] });
       const sql = (text: string) => stack.ordersPool.query(text);
       const statusOf = async (id: string) => (await stack.get(`/orders/${id}`)).json['status'];
       await sql('alter table webhook_events add constraint broken check (false) not valid');
@@ -95,9 +111,84 @@ describe('webhooks, on the servers of npm start,', () => {
       await until(() => received.length > 0);
       const event = verify(secret, received[0]!);
       assert.deepEqual([event.type, event.data['orderId']], [type, orderId]);
-      assert.equal(await statusOf(orderId), statuses[1]);
+      await until(async () => (await statusOf(orderId)) === statuses[1]);
     });
   }
+
+  describe('report a failure once, as soon as it is decided:', () => {
+    let receiver: Awaited<ReturnType<typeof subscribe>>;
+
+    async function failureOf(orderId: unknown): Promise<unknown[]> {
+      const find = () =>
+        receiver.received
+          .map((one) => verify(receiver.secret, one))
+          .find(({ type, data }) => type === 'order.failed' && data['orderId'] === orderId);
+      await until(() => find() !== undefined);
+      const { status, reason, failure } = find()!.data;
+      return [status, reason, failure];
+    }
+
+    async function assertEnds(orderId: string): Promise<void> {
+      assert.equal(await ended(stack, orderId), 'cancelled');
+      const types = (await deliveriesOf(orderId)).map(({ type }) => type);
+      assert.deepEqual(types.sort(), ['order.cancelled', 'order.failed']);
+    }
+
+    beforeEach(async () => {
+      receiver = await subscribe(undefined, { events: ['order.failed', 'order.cancelled'] });
+    });
+    afterEach(() => heal(stack));
+
+    it('a decline, also if its workflow is reset', async () => {
+      const { json } = await stack.post({ ...ORDER, paymentMethod: 'pm_declined' });
+      const [orderId, sagaId] = [String(json['orderId']), String(json['sagaId'])];
+
+      const [, ...why] = await failureOf(orderId);
+      await resetToStart(stack.temporal, sagaId);
+      await stack.temporal.workflow.getHandle(sagaId).result();
+
+      assert.deepEqual(why, ['payment-declined', { declineCode: 'generic_decline' }]);
+      await assertEnds(orderId);
+    });
+
+    it('a sold-out order whose refund is pending', async () => {
+      const { orderId } = await place(stack, { ...SOLD_OUT, paymentMethod: 'pm_refund_pending' });
+
+      const failure = await failureOf(orderId);
+
+      assert.deepEqual(failure, ['compensating', 'out-of-stock', { skus: ['SOLD-OUT'] }]);
+      const { status, reason } = (await stack.get(`/orders/${orderId}`)).json;
+      assert.deepEqual([status, reason], ['compensating', 'out-of-stock']);
+      await until(async () =>
+        (await stack.payment.calls(orderId)).some(
+          ({ operation, status }) => operation === 'refund' && status !== null,
+        ),
+      );
+      await stack.payment.json(`/demo/orders/${orderId}/refund-result`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: '{"status":"succeeded"}',
+      });
+      await assertEnds(orderId);
+    });
+
+    for (const how of ['cancel', 'repair'] as const) {
+      it(`a ${how} while the payment service is down`, async () => {
+        await stack.payment.faults(
+          ['charge', 'refund'].map((operation) => ({ operation, fault: 'error-before' })),
+        );
+        const { orderId, sagaId } = await place(stack, ORDER);
+        await until(async () => (await stack.payment.calls(orderId)).length > 0);
+
+        if (how === 'repair') await stack.temporal.workflow.getHandle(sagaId).terminate();
+        await stack.send(`/orders/${orderId}/cancel`);
+
+        assert.deepEqual(await failureOf(orderId), ['compensating', 'order-cancelled', null]);
+        await stack.payment.faults([]);
+        await assertEnds(orderId);
+      });
+    }
+  });
 
   it('follow an order from its pending payment to its refund', async () => {
     const { received, secret } = await subscribe();
@@ -138,10 +229,9 @@ describe('webhooks, on the servers of npm start,', () => {
   });
 
   it('carry Basic credentials, and are reported without them if a receiver returns 410', async () => {
-    const { received } = await subscribe(
-      (response) => response.writeHead(410).end(),
-      'jo:hunter%402@',
-    );
+    const { received } = await subscribe((response) => response.writeHead(410).end(), {
+      login: 'jo:hunter%402@',
+    });
     const metrics = async () => (await fetch(api('/metrics'))).text();
 
     await stack.post(ORDER);

@@ -9,6 +9,8 @@ import { place, resend } from '../../support/placed.ts';
 import { unreplayable } from '../../support/replay.ts';
 import { until } from '../../support/until.ts';
 import { apiClient, bytesOf, retried } from '../../support/wire.ts';
+import { startReceiver } from '../../webhooks/support.ts';
+import type { Event } from '../../webhooks/support.ts';
 import { BUILD_TIMEOUT_MS, LAST_RELEASE, releasedBuild } from './released-build.ts';
 import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND, settingsOf } from './scenarios.ts';
 import { compensationOf } from './staged-orders.ts';
@@ -76,6 +78,33 @@ describe('a rolling deploy from the last release', function () {
       );
     });
   }
+
+  it('keeps the order.failed of an old worker’s decision for a new worker, and for those who ask', async () => {
+    const [token, receiver] = ['other-token', await startReceiver()];
+    const events = (): Event[] => receiver.received.map(({ body }) => JSON.parse(body) as Event);
+    const register = (api: Rig, more = {}) =>
+      api.send('/webhook-endpoints', { token, body: { url: receiver.url, ...more } });
+    await register(old);
+    await register(current, { events: ['order.failed'] });
+
+    try {
+      await old.post(SOLD_OUT, { token, headers: { prefer: 'wait=60' } });
+      await until(() => events().length > 0);
+      await workers.new.start();
+      await until(() => events().length > 1);
+    } finally {
+      receiver.close();
+    }
+
+    assert.deepEqual(
+      events().map(({ type, data }) => [type, data['status'], data['reason']]),
+      [
+        ['order.cancelled', 'cancelled', 'out-of-stock'],
+        ['order.failed', 'compensating', 'out-of-stock'],
+      ],
+    );
+    await workers.new.stop();
+  });
 
   it('takes a withdrawal only once the old processes are gone, and an old worker then honors it', async () => {
     const orderId = await confirmedOrder(current);
