@@ -36,7 +36,7 @@ export function createExampleProvider(): Provider {
     name: 'example',
     isLive: false,
 
-    create({ chargeKey, orderId, amount, currency, capture }) {
+    create({ chargeKey, orderId, amount, currency, capture, keyDigest }) {
       const id = `pay_${randomUUID()}`;
       const payment = {
         id,
@@ -46,6 +46,7 @@ export function createExampleProvider(): Provider {
         amount,
         currency,
         capture,
+        keyDigest,
       } as const;
       payments.set(id, { payment, createdAt: new Date(), refunds: new Map() });
       return Promise.resolve(payment);

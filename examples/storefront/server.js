@@ -53,6 +53,7 @@ async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
       return { ...result, amount: priced.amount };
     return await resultOf(result);
   } catch (error) {
+    if (error.type === 'duplicate-order') return resultOf(error);
     // A price has changed since, another tab has sent this key with another card, or the response has expired.
     const isTaken = ['idempotency-key-reused', 'idempotency-key-expired'].includes(error.type);
     const earlier = isTaken && (await placedWith(key));
@@ -75,23 +76,13 @@ async function placedWith(key) {
 
 /**
  * An order stays open until its refund is paid, which can take days. But once it compensates, it can no longer be
- * confirmed, so the customer need not wait. It has no `reason` yet, so its steps tell why.
+ * confirmed, so the customer need not wait.
  */
 async function resultOf({ orderId }) {
-  const order = await shop.orders.get(orderId);
-  const { status, amount, reason, nextAction, failure } = order;
+  const { status, amount, reason, nextAction, failure } = await shop.orders.get(orderId);
   if (status === 'compensating' || status === 'needs_attention')
-    return { status: 'failed', orderId, reason: reasonOf(order), ...failure };
+    return { status: 'failed', orderId, reason, ...failure };
   return { status, orderId, amount, reason, ...(nextAction && { nextAction }), ...failure };
-}
-
-function reasonOf({ steps, cancelRequest }) {
-  const step = steps.find(({ state }) => state === 'refused' || state === 'unknown');
-  if (!step || cancelRequest) return undefined;
-  if (step.name === 'inventory')
-    return step.state === 'refused' ? 'out-of-stock' : 'inventory-unavailable';
-  if (step.state === 'refused') return 'payment-declined';
-  return step.waitingSince ? 'payment-expired' : 'payment-unavailable';
 }
 
 /** An order names the SKUs that were short, but not how many units are left. A real shop asks its own stock. */
@@ -120,11 +111,23 @@ async function cancel(attempt, headers) {
 async function webhook(body, headers) {
   const { type, data } = await verifyWebhook(body, headers, env.WEBHOOK_SECRET);
   // An event can arrive twice.
-  if (type === 'order.confirmed' && !parcels.has(data.orderId)) {
-    parcels.add(data.orderId);
-    console.log(`Packing ${data.orderId}: ${data.description}`);
+  if (type !== 'order.confirmed' || parcels.has(data.orderId)) return {};
+  // It can also be days old, and the order may have been refunded since.
+  const order = await shop.orders.get(data.orderId);
+  if (unitsToShip(order).length > 0 && !parcels.has(order.orderId)) {
+    parcels.add(order.orderId);
+    console.log(`Packing ${order.orderId}: ${order.description}`);
   }
   return {};
+}
+
+/** The units that have not been returned, or none if the order is disputed or fully refunded. */
+function unitsToShip(order) {
+  const { amount, amountRefunded, amountPending = 0, failedRefunds = [], dispute } = order;
+  const amountOwed = failedRefunds.reduce((sum, refund) => sum + refund.amountOwed, 0);
+  const isRefunded = amountRefunded + amountPending + amountOwed >= amount;
+  const isDisputed = dispute && !['won', 'prevented', 'warning_closed'].includes(dispute.status);
+  return isRefunded || isDisputed ? [] : order.returnable;
 }
 
 const ROUTES = {

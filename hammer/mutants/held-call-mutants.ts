@@ -65,9 +65,9 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: guard('only after a retry through the API'),
     edits: [
       {
-        file: CALLS,
-        find: "operator is not null and ${isRecent('at')}",
-        replace: 'operator is not null',
+        file: 'migrations/orders/0037.do.restores.sql',
+        find: 'last_attempt_at = new.at',
+        replace: 'last_attempt_at = now()',
       },
     ],
   },

@@ -38,6 +38,7 @@ export interface Keyed {
 interface KeyedPost extends NamedCall, Pick<PacedCall, 'isCompensation'> {
   /** The body must be the same bytes on every attempt, or the service treats a retry as a different request. */
   readonly body: Body;
+  readonly headers?: Readonly<Record<string, string>>;
   /** Stricter checks of declared details, by field name. */
   readonly flaws?: Readonly<Record<string, FlawOf>>;
 }
@@ -180,14 +181,15 @@ function reportedIn(body: Body, call: KeyedPost, { detailFields = [] }: StepAtte
 
 async function post(
   service: Service,
-  { path, label = path, key, body, isCompensation }: KeyedPost,
+  { path, label = path, key, body, headers: own, isCompensation }: KeyedPost,
   attempt: StepAttempt,
 ): Promise<TimedResponse> {
   const { signal, tenant } = attempt;
   const begunMs = performance.now();
   const send = (): Promise<ServiceResponse> =>
     inSpan(`POST ${label}`, { isCall: true }, async () => {
-      const call = { method: 'POST', path, key, body, headers: traceHeaders() } as const;
+      const headers = { ...own, ...traceHeaders() };
+      const call = { method: 'POST', path, key, body, headers } as const;
       const response = await callService({ ...service, tenant }, call, signal);
       addAttributes({
         'http.request.method': 'POST',

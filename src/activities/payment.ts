@@ -1,15 +1,19 @@
 import { FAILURES } from '../domain/failures.ts';
 import type { Order } from '../domain/order.ts';
 import type { Service } from '../platform/config.ts';
+import type { FlawOf } from '../platform/downstream/details.ts';
 import type { StepAttempt } from '../saga/model/index.ts';
 import { postCompensation, postStep } from './downstream.ts';
 import type { Keyed } from './downstream.ts';
 
-export type Charge = Keyed & Omit<Order, 'tenant' | 'items'>;
+export type Charge = Keyed & Omit<Order, 'tenant' | 'items'> & { readonly keyDigest?: string };
 export type ChargeRef = Keyed & { readonly chargeKey: string };
 export type PartialRefund = ChargeRef & { readonly amountMinor: number };
 
 const DECLINE = { 'payment-declined': FAILURES.paymentDeclined };
+
+const flawOfOrderId: FlawOf = (value) =>
+  typeof value === 'string' && /^[\w-]{1,64}$/.test(value) ? undefined : "is not an order's ID";
 
 const pathOf = (chargeKey: string): string => `/charges/${encodeURIComponent(chargeKey)}`;
 
@@ -23,18 +27,21 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
     /** Charges once, however often it is called with the key. With manual capture it only authorizes. */
     chargePayment(charge: Charge, attempt: StepAttempt) {
       const { key, orderId, amountMinor: amount, currency, paymentMethod } = charge;
-      const { paymentCustomer, returnUrl, description } = charge;
+      const { paymentCustomer, returnUrl, description, keyDigest } = charge;
       const body = { orderId, amount, currency, paymentMethod, paymentCustomer, returnUrl };
       return postStep(payment, attempt, {
         path: charge.capture === 'manual' ? '/authorizations' : '/charges',
         key,
         body: { ...body, description },
+        // A header, because a service may reject a field that it does not know.
+        headers: keyDigest === undefined ? {} : { 'order-saga-key-digest': keyDigest },
         olderBody: description === undefined ? undefined : body,
         isDone: (result) => result['chargeKey'] === key && result['amount'] === amount,
         needs: 'the "chargeKey" and "amount" of the call',
         checksState: true,
         isPending: (result) => hasPending && result['chargeKey'] === key,
-        rejections: DECLINE,
+        rejections: { ...DECLINE, 'duplicate-order': FAILURES.duplicateOrder },
+        flaws: { firstOrderId: flawOfOrderId },
       });
     },
 

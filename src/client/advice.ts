@@ -3,7 +3,7 @@ import type { OrderMoney, ReturnedRefund } from '../domain/account/index.ts';
 import { isAddedStep } from '../domain/added-steps.ts';
 import type { Attention } from '../domain/attention.ts';
 import { rulesOutRefunds } from '../domain/dispute.ts';
-import { HELD_BECAUSE } from '../domain/failures.ts';
+import { reportsOldAttempt } from '../domain/failures.ts';
 import { formatMoney } from '../domain/money.ts';
 import { reportsRejection } from '../domain/rejections.ts';
 import type { OrderDocument } from '../orders/documents.ts';
@@ -50,7 +50,7 @@ export const BEFORE_RESOLVE =
 
 /** Why a call is stuck. */
 export function whyStuck(step: string, lastError: string | undefined): string {
-  if (lastError === HELD_BECAUSE.oldAttempt) return lastError;
+  if (lastError !== undefined && reportsOldAttempt(lastError)) return lastError;
   const service = isAddedStep(step)
     ? `The service of ${shopNameOf(step)}`
     : `The ${step === 'payment' || step === 'refund' ? 'payment' : 'inventory'} service`;
@@ -58,6 +58,10 @@ export function whyStuck(step: string, lastError: string | undefined): string {
     ? `${service} has rejected it. It is not tried again until you retry it.`
     : `${service} has not confirmed it.`;
 }
+
+/** What `duplicate-order` means. A shop's own payment service may not name the first order. */
+export const duplicateAdvice = (firstOrderId = 'another order'): string =>
+  `Its key had already placed ${firstOrderId}, which a restore has lost. That order may be paid, and nothing was charged again. Check its payment at the provider before the customer orders again.`;
 
 export function disputeAdvice(
   dispute: NonNullable<OrderMoney['dispute']>,

@@ -1,5 +1,5 @@
 import type { Connection } from './connection.ts';
-import { invalid } from './errors.ts';
+import { invalid, OrderSagaError } from './errors.ts';
 import { finalProblemOf } from './final-outcome.ts';
 import { followOrder, hasEnded } from './follow-order.ts';
 import type { WatchOptions } from './follow-order.ts';
@@ -100,19 +100,30 @@ export class Orders {
     } while (cursor !== undefined);
   }
 
-  /** Waits until the order is `confirmed` or `cancelled`. */
+  /** Waits until the order is `confirmed` or `cancelled`. Like `place`, it throws `duplicate-order`. */
   async wait(orderId: string, options: Api.CallOptions = {}): Promise<Order> {
     return waitFor(this.#api, orderId, options, async (limits) => {
       const order = await this.get(orderId, limits);
       return hasEnded(order) ? order : followOrder(this.#api, orderId, limits);
-    });
+    }).then(unlessDuplicate);
   }
 
-  /** Reports each change of the order until it ends, and reconnects if necessary. By default it has no deadline. */
+  /** Works like `wait`, and reports each change of the order. By default it has no deadline. */
   async watch(orderId: string, options: WatchOptions): Promise<Order> {
     const timeoutMs = options.timeoutMs ?? Infinity;
     return waitFor(this.#api, orderId, { ...options, timeoutMs }, (limits) =>
       followOrder(this.#api, orderId, { ...options, ...limits }),
-    );
+    ).then(unlessDuplicate);
   }
+}
+
+/** After a `cancelled` result a shop offers a new key, which would charge the customer again. */
+function unlessDuplicate(order: Order): Order {
+  const { orderId, sagaId, reason, failure } = order;
+  if (reason !== 'duplicate-order') return order;
+  const title = 'The key has placed an order that a restore has lost';
+  const detail = 'That order may be paid. Do not order again under a new key.';
+  const type = `/problems/${reason}`;
+  const problem = { type, title, status: 409, detail, orderId, sagaId, ...failure };
+  throw new OrderSagaError(reason, `${title}. ${detail}`, { orderId, problem });
 }

@@ -24,5 +24,9 @@ export const HELD_BECAUSE = {
   resolve:
     'Not sent: an operator has resolved it, and it waits for the provider to show the money.',
   oldAttempt:
-    'Not sent: its last attempt is over an hour old, so this data may be from a backup. First repeat any resolves that a restore has lost, and then retry it.',
+    'Not sent: its last attempt is over an hour old, or from before a restore. First repeat any resolves that a restore has lost, and then retry it.',
 } as const;
+
+/** Stored errors may end in other words. */
+export const reportsOldAttempt = (lastError: string): boolean =>
+  lastError.startsWith('Not sent: its last attempt is over an hour old');

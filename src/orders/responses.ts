@@ -52,9 +52,9 @@ const PROBLEMS = {
   'duplicate-order': {
     slug: 'duplicate-order',
     status: 409,
-    title: 'The key has already placed an order',
+    title: 'The key has placed an order that a restore has lost',
     detail:
-      'A restore has lost that order, which may be paid. Nothing was charged again. Do not order again under a new key before the shop has checked it.',
+      'That order may be paid. Nothing was charged again. Do not order again under a new key before the shop has checked it.',
   },
   'payment-expired': {
     slug: 'payment-expired',

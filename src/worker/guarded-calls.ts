@@ -47,15 +47,15 @@ export function withGuardedCalls(activities: Activities, guard: CallGuard): Acti
     // The lease may have ended during the check.
     signal.throwIfAborted();
     const result = await send().catch(async (error: unknown) => {
-      await note(call);
+      await note(call, error instanceof ApplicationFailure && error.nonRetryable === true);
       throw error;
     });
     if (isPending(result)) await note(call);
     return result;
   }
 
-  function note(call: MoneyCall): Promise<void> {
-    return within(NOTE_WAIT_MS, guard.noteAttempt(call)).catch((error: unknown) => {
+  function note(call: MoneyCall, isRejected = false): Promise<void> {
+    return within(NOTE_WAIT_MS, guard.noteAttempt(call, isRejected)).catch((error: unknown) => {
       log.warn('could not store the time of an attempt yet', { error });
     });
   }

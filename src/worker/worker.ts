@@ -30,6 +30,7 @@ import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.ts';
 import { createWebhookWorker } from '../webhooks/worker.ts';
 import { eagerClientOn } from './eager-start.ts';
 import { withGuardedCalls } from './guarded-calls.ts';
+import { readDeploymentId, withKeyDigests } from './key-digests.ts';
 import { workerOptions } from './options.ts';
 import { withPartialCaptures } from './partial-captures.ts';
 import { withReadAfterRejection } from './rejected-compensation.ts';
@@ -129,12 +130,13 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
 
   /** Takes work until `stop`. */
   async function work(connection: NativeConnection): Promise<void> {
+    const keyed = withKeyDigests(activities, await readDeploymentId(pool, logger));
     const options = await workerOptions(config, logger, {
       orders,
       refunds,
       activities: {
         ...withGuardedCalls(
-          withPartialCaptures(withReadAfterRejection(activities, payments), payments.mirror.store),
+          withPartialCaptures(withReadAfterRejection(keyed, payments), payments.mirror.store),
           payments.guard,
         ),
         ...webhooks.activities,

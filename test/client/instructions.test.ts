@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { whyStuck } from '../../src/client/advice.ts';
+import { HELD_BECAUSE } from '../../src/domain/failures.ts';
 import { compensationInstruction, refundInstruction } from '../../src/client/instructions.ts';
 import { shopNameOf } from '../../src/client/order.ts';
 import { instructionOf } from '../../src/domain/account/index.ts';
@@ -88,6 +89,11 @@ describe('a stuck call', () => {
     ['/refunds returned 409 request-in-progress', /has not confirmed it/],
     ['/refunds returned 404 without a problem document of the service', /has not confirmed it/],
     [undefined, /has not confirmed it/],
+    [HELD_BECAUSE.oldAttempt, /^Not sent/],
+    [
+      'Not sent: its last attempt is over an hour old, so this data may be from a backup.',
+      /^Not sent/,
+    ],
   ] as const) {
     it(`after "${lastError}" ${expected.source}`, () => {
       assert.match(whyStuck('payment', lastError), expected);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { OrderSagaError } from '../../src/client/index.ts';
 import { dropped, IDS, json, page, problem, silent, useStubApi } from './stub-api.ts';
 import type { Reply } from './stub-api.ts';
 
@@ -6,10 +7,10 @@ const ITEMS = [{ sku: 'A', quantity: 1 }];
 const order = (status: string): object => ({ ...IDS, status, items: ITEMS });
 
 const stream =
-  (id: number, status: string): Reply =>
+  (id: number, status: string, fields: object = {}): Reply =>
   (response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream' });
-    response.end(`id: ${id}\ndata: ${JSON.stringify(order(status))}\n\n`);
+    response.end(`id: ${id}\ndata: ${JSON.stringify({ ...order(status), ...fields })}\n\n`);
   };
 
 describe('the client’s reads', () => {
@@ -45,6 +46,28 @@ describe('the client’s reads', () => {
 
     assert.equal((await shop.orders.wait('ORD-1')).status, 'cancelled');
     assert.equal(received[3]?.headers['last-event-id'], '1');
+  });
+
+  it('throw if an order ends as the duplicate of a lost one', async () => {
+    const fields = { reason: 'duplicate-order', failure: { firstOrderId: 'ORD-0' } };
+    const ended = await stub(json(200, { ...order('cancelled'), ...fields }));
+    const open = await stub(stream(1, 'cancelled', fields));
+
+    for (const wait of [
+      () => ended.shop.orders.wait('ORD-1'),
+      () => open.shop.orders.watch('ORD-1', {}),
+    ]) {
+      await assert.rejects(
+        wait,
+        ({ type, orderId, outcomeUnknown, problem: found }: OrderSagaError) => {
+          assert.deepEqual(
+            [type, orderId, outcomeUnknown, found?.firstOrderId],
+            ['duplicate-order', 'ORD-1', false, 'ORD-0'],
+          );
+          return true;
+        },
+      );
+    }
   });
 
   it('end a wait at its deadline, or when the API rejects it', async () => {

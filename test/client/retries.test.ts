@@ -33,6 +33,9 @@ const NOT_RESULTS: Readonly<Record<string, Reply>> = {
   'a new problem with Retry-After': problem(409, 'busy', {}, { 'retry-after': '0' }),
 };
 
+/** The client throws `duplicate-order`, because a shop offers a new key after a cancelled order. */
+const RESULTS = Object.values(OUTCOME_PROBLEMS).filter(({ slug }) => slug !== 'duplicate-order');
+
 describe('the client’s writes', () => {
   const stub = useStubApi();
 
@@ -52,7 +55,7 @@ describe('the client’s writes', () => {
   });
 
   it('return each final outcome as a cancelled order, without a retry', async () => {
-    for (const { slug, status, final } of Object.values(OUTCOME_PROBLEMS)) {
+    for (const { slug, status, final } of RESULTS) {
       const details = { ...IDS, declineCode: 'lost_card', skus: ['A'] };
       const reply = problem(status, slug, { ...details, final }, { 'retry-after': '0' });
       const { shop, received } = await stub(reply);
@@ -74,7 +77,7 @@ describe('the client’s writes', () => {
   });
 
   it('throw each rejection with its slug, without a retry', async () => {
-    const outcomes = Object.values(OUTCOME_PROBLEMS).map(({ slug }) => slug);
+    const outcomes = RESULTS.map(({ slug }) => slug);
     for (const { slug, status } of ALL_PROBLEMS.values()) {
       if (status >= 500 || slug in NOT_RESULTS || outcomes.includes(slug)) continue;
       const { shop, received } = await stub(problem(status, slug));

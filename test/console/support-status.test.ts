@@ -43,7 +43,12 @@ const CASES: Readonly<Record<string, readonly object[]>> = {
   ],
   Declined: [
     { status: 'cancelled', reason: 'payment-declined' },
-    { status: 'compensating', steps: [{ name: 'capture', state: 'refused' }] },
+    { status: 'compensating', reason: 'capture-declined' },
+  ],
+  Duplicate: [
+    { status: 'cancelled', reason: 'duplicate-order' },
+    { status: 'compensating', reason: 'duplicate-order' },
+    { status: 'cancelled', reason: 'resolved-by-operator', failure: { firstOrderId: 'ORD-1' } },
   ],
   'Sold out': [
     { status: 'cancelled', reason: 'out-of-stock', amountRefunded: 4500 },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import type { ApplicationFailure } from '@temporalio/common';
+import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import type { Activities } from '../../src/activities/index.ts';
@@ -31,7 +31,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
   /** What a read of the payment shows. An error makes it fail. */
   let payment: Partial<PaymentView> | Error;
   let hasChanges: boolean;
-  let serviceFails: boolean;
+  let serviceError: Error | undefined;
 
   const query = async (sql: string, ...values: unknown[]) =>
     (await database.pool.query(sql, values)).rows as Record<string, unknown>[];
@@ -48,7 +48,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
 
   /** @returns "sent", or the type and the message of the failure. */
   async function attempt(call: MoneyCall, { nth = 2, hasWaited = false } = {}): Promise<string> {
-    const send = () => (serviceFails ? Promise.reject(new Error('503')) : Promise.resolve('sent'));
+    const send = () => (serviceError ? Promise.reject(serviceError) : Promise.resolve('sent'));
     const guard = createCallGuard(
       mirror.store,
       createHeldCallStore(database.pool, hasChanges),
@@ -107,7 +107,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     return call;
   }
 
-  const failedAgo = ({ sagaId }: MoneyCall, time: string | null) =>
+  const failedAgo = ({ sagaId }: MoneyCall, time: string) =>
     query(
       `update persistent_calls set last_error = '503', last_attempt_at = now() - $2::interval where saga_id = $1`,
       sagaId,
@@ -122,6 +122,41 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
       call.sagaId,
       time,
     );
+
+  const markStuck = (call: MoneyCall) =>
+    query(
+      stepOfCall(call) === 'refund'
+        ? `update order_refunds set steps = jsonb_set(steps, '{0,state}', '"stuck"') where refund_id = $1`
+        : `update orders set steps = jsonb_set(steps, '{0,compensationState}', '"stuck"') where order_id = $1`,
+      call.sagaId,
+    );
+
+  /** Makes an attempt that fails, and lets the service recover. */
+  async function fail(call: MoneyCall, error = new Error('503')): Promise<void> {
+    serviceError = error;
+    assert.match(await attempt(call), new RegExp(`${error.message}$`));
+    serviceError = undefined;
+  }
+
+  async function passTwoHours(call: MoneyCall): Promise<void> {
+    await query(
+      `update persistent_calls set last_error = '503', last_attempt_at = last_attempt_at - interval '2 hours' where saga_id = $1`,
+      call.sagaId,
+    );
+    await updatedAgo(call, '2 hours');
+  }
+
+  /** test/e2e/restores.test.ts loads a real one. */
+  const loadDump = ({ sagaId }: MoneyCall) =>
+    query(
+      'update persistent_calls set last_attempt_in = 1 where saga_id = $1 and last_attempt_in is not null',
+      sagaId,
+    );
+
+  async function runRestoreSql(): Promise<void> {
+    const manual = await readFile(new URL('../../docs/backups.md', import.meta.url), 'utf8');
+    await query(/update persistent_calls.*/.exec(manual)![0]);
+  }
 
   const retriedAgo = (call: MoneyCall, time: string, operator: string | null = 'ops') =>
     query(
@@ -145,7 +180,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     database = await createDatabase('orders');
     mirror = createPaymentMirror(database.pool, LIMITS, UI, SILENT);
   });
-  beforeEach(() => void ([payment, hasChanges, serviceFails] = [{}, true, false]));
+  beforeEach(() => void ([payment, hasChanges, serviceError] = [{}, true, undefined]));
   after(() => database.drop());
 
   describe('against a duplicate', () => {
@@ -235,10 +270,50 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
 
         it('sends it within an hour of its last attempt, and stores the time of a failure', async () => {
           await failedAgo(call, '59 minutes');
+          await markStuck(call);
           await updatedAgo(call, '9 days');
-          serviceFails = true;
 
-          assert.deepEqual([await attempt(call), await minutesSinceAttempt(call)], ['503', 0]);
+          await fail(call);
+
+          assert.equal(await minutesSinceAttempt(call), 0);
+        });
+
+        it('sends it after an outage of the workers that has made it stuck', async () => {
+          await fail(call);
+          await markStuck(call);
+          await passTwoHours(call);
+
+          assert.equal(await attempt(call), 'sent');
+        });
+
+        it('stops it two hours after a rejection', async () => {
+          await fail(call, ApplicationFailure.nonRetryable('422', 'StepRejected'));
+          await passTwoHours(call);
+
+          assert.match(await attempt(call), OLD);
+        });
+
+        for (const [what, restore] of [
+          ['a dump is loaded', loadDump],
+          ['the restore’s SQL step', runRestoreSql],
+        ] as const) {
+          it(`stops it after ${what}, until a retry that is not from the backup`, async () => {
+            await fail(call);
+            await retriedAgo(call, '0');
+            await restore(call);
+            assert.match(await attempt(call), OLD);
+
+            await retriedAgo(call, '0');
+
+            assert.equal(await attempt(call), 'sent');
+          });
+        }
+
+        it('stops it after a dump is loaded, even if it was not stuck', async () => {
+          await fail(call);
+          await loadDump(call);
+
+          assert.match(await attempt(call), OLD);
         });
 
         for (const time of ['61 minutes', '-61 minutes']) {
@@ -249,16 +324,6 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
             assert.equal(await minutesSinceAttempt(call), parseInt(time));
           });
         }
-
-        it('takes its saga’s time if it has none, and keeps that when the saga changes', async () => {
-          await failedAgo(call, null);
-          await updatedAgo(call, '2 hours');
-          assert.match(await attempt(call), OLD);
-
-          await updatedAgo(call, '0');
-
-          assert.match(await attempt(call), OLD);
-        });
 
         it('releases it only after a retry through the API in the last hour', async () => {
           await failedAgo(call, '2 hours');
@@ -319,7 +384,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
   });
 
   it('counts a failed read as an attempt, so that a long outage needs no retry', async () => {
-    const call = await aRefund();
+    const call = await aRefund({ state: 'stuck' });
     await failedAgo(call, '59 minutes');
     payment = new Error('503');
 

@@ -33,7 +33,9 @@ export function beginAttempt({ key, cart }, paymentMethod) {
 }
 
 function endAttempt({ cart }, result) {
-  if (result.status === 'confirmed') localStorage.removeItem('bag');
+  // A duplicate's bag may be paid, so it must not be offered again.
+  if (result.status === 'confirmed' || result.reason === 'duplicate-order')
+    localStorage.removeItem('bag');
   // The next attempt needs a new key.
   else saveCart(cart);
   write('outcome', { ...result, cart, endedAt: Date.now() });

@@ -7,6 +7,7 @@ const DECLINES = {
 const CAUSES = {
   'payment-expired': 'Your bank did not get your approval in time',
   'payment-unavailable': 'We could not reach our payment service',
+  'capture-unavailable': 'We could not reach our payment service',
   'inventory-unavailable': 'We could not reach our warehouse',
 };
 
@@ -18,7 +19,11 @@ export function explainFailure(outcome, products) {
   const isOwed = status === 'failed' || reason === 'resolved-by-operator';
   const payment = (settled) => (isOwed ? 'Any payment is on its way back to you.' : settled);
 
-  if (reason === 'payment-declined') {
+  if (reason === 'duplicate-order') {
+    const advice = `Please contact us about order ${outcome.firstOrderId ?? outcome.orderId} before you order again.`;
+    return ['You have already placed this order', 'We did not charge you again.', advice];
+  }
+  if (reason === 'payment-declined' || reason === 'capture-declined') {
     const why = DECLINES[declineCode] ?? payment('Nothing was charged.');
     return ['Your card was declined', `${why} Try another card.`];
   }

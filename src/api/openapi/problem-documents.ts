@@ -10,6 +10,7 @@ import type { Header } from './headers.ts';
 export const EXAMPLE_ORDER_ID = 'ORD-019ade0f6b1c7d20a4e81f0c2b3d4e5f';
 export const EXAMPLE_REFUND_ID = 'REF-7d1c0b5e2a9f48c3b6e0d4a1f8c2e957';
 export const EXAMPLE_SAGA_ID = 'order-5f0c1a7e9b2d4836a1c0e7f2d3b4a596';
+const EXAMPLE_FIRST_ORDER_ID = 'ORD-019ade0c41a87b3e9c52d7f06e1a8b34';
 const EXAMPLE_CHECK = { name: 'postgres', ok: false, detail: 'not reachable' };
 const EXAMPLE_REQUEST_ID = '0b8f6d1e-3c57-4f0a-9d24-7e5a1c2b3d4f';
 
@@ -65,6 +66,7 @@ function exampleOf(type: ProblemType): string {
     const details = {
       ...(type.slug === 'payment-declined' && { declineCode: 'insufficient_funds' }),
       skus: ['BOOK'],
+      firstOrderId: EXAMPLE_FIRST_ORDER_ID,
     };
     const outcome = cancelledOutcome(type.slug);
     const order = { responseVersion: 2 } as const;

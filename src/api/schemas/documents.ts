@@ -63,6 +63,9 @@ export const ProblemResponse = component(
         description: 'Up to 100 SKUs that are out of stock, if the inventory service named them.',
       }),
     ),
+    firstOrderId: Type.Optional(
+      Type.String({ description: 'The order that the key placed before a restore lost it.' }),
+    ),
     ...REJECTION_FIELDS,
     final: Type.Optional(
       Type.Boolean({

@@ -1,4 +1,10 @@
-import { moneyAdvice, overdueAdvice, stoppedAdvice, whyStuck } from '../../client/advice.ts';
+import {
+  duplicateAdvice,
+  moneyAdvice,
+  overdueAdvice,
+  stoppedAdvice,
+  whyStuck,
+} from '../../client/advice.ts';
 import { compensationInstruction, hasResolve } from '../../client/instructions.ts';
 import {
   actionOf,
@@ -48,6 +54,7 @@ export function orderLines(
   const sections = [
     table(factsOf(order)),
     table(order.steps.flatMap(stepRows).map((row) => row.map(plain))),
+    duplicateLines(order),
     order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
     paymentActionLines(order).map(plain),
@@ -61,6 +68,9 @@ export function orderLines(
     ...sections.flatMap((lines, index) => [...(index === 0 ? [] : ['']), ...indented(lines)]),
   ];
 }
+
+export const duplicateLines = ({ reason, failure }: OrderDocument): readonly string[] =>
+  reason === 'duplicate-order' ? [plain(duplicateAdvice(failure?.firstOrderId))] : [];
 
 function factsOf(order: OrderDocument): readonly (readonly string[])[] {
   const refunded = order.amountRefunded - (order.amountByOperator ?? 0);

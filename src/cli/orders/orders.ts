@@ -10,7 +10,13 @@ import { plain } from '../terminal.ts';
 import { cancelAll } from './cancel-all.ts';
 import type { CancelAllOptions } from './cancel-all.ts';
 import { orderHints } from './order-hints.ts';
-import { listLines, orderLines, paintedStatus, pendingPaymentLines } from './order-text.ts';
+import {
+  duplicateLines,
+  listLines,
+  orderLines,
+  paintedStatus,
+  pendingPaymentLines,
+} from './order-text.ts';
 import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
 import type { AsOperator } from './shop.ts';
 
@@ -46,6 +52,7 @@ export async function watch(
   if (!isFinal(last.status)) await ask(api, follow);
   if (!isFinal(last.status))
     throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c; the order keeps running.');
+  for (const line of duplicateLines(last)) terminal.note(line);
   return last.status === 'confirmed' ? EXIT.done : EXIT.failed;
 
   function show(before: Order | undefined, after: Order): void {
@@ -84,7 +91,7 @@ export async function watch(
       });
     } catch (error) {
       if (!(error instanceof OrderSagaError)) throw error;
-      if (!error.outcomeUnknown)
+      if (!error.outcomeUnknown && !isFinal(last.status))
         throw new CommandFailure(EXIT.rejected, 'There is no such order for this token.');
     }
   }

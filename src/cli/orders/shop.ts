@@ -53,17 +53,18 @@ export class Rejection extends CommandFailure {
   readonly status: number;
 
   constructor(base: string, { status, json }: ApiResponse, subject = 'order') {
-    const { title, detail, type } = json;
+    const { title, detail, type, firstOrderId } = json;
     const slug = slugOf(json);
     const named = typeof title === 'string' ? title : 'The API rejected the request';
     const hint =
       status === 401 ? ' The token is in ORDER_SAGA_TOKEN or ORDER_SAGA_OPERATOR_TOKEN.' : '';
     const more = typeof type === 'string' && type.startsWith('/') ? ` More: ${base}${type}` : '';
     const sentence = typeof detail === 'string' ? detail.replace(/\w$/, '$&.') : '';
+    const first = typeof firstOrderId === 'string' ? ` The lost order is ${firstOrderId}.` : '';
     const [what, todo] =
       slug === 'not-found'
         ? [`There is no such ${subject}`, NOT_FOUND_HINT]
-        : [named, `${sentence}${hint}${more}`.trim()];
+        : [named, `${sentence}${first}${hint}${more}`.trim()];
     super(
       status === 503 ? EXIT.unreachable : EXIT.rejected,
       `${what} (${status}${slug === '' ? '' : ` ${slug}`}).`,

@@ -1,5 +1,5 @@
 /** What has happened to an order's money at the provider, and what to do about it. */
-import { disputeAdvice, returnedAdvice } from '../../client/advice.ts';
+import { disputeAdvice, duplicateAdvice, returnedAdvice } from '../../client/advice.ts';
 import { overpaidWords } from '../../domain/account/index.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { formatMoney } from '../../domain/money.ts';
@@ -17,6 +17,16 @@ export function DisputeNotice({ order: { dispute, currency } }: { readonly order
       <Folded>
         Dispute ID: <Verbatim>{dispute.id}</Verbatim>
       </Folded>
+    </div>
+  );
+}
+
+export function DuplicateNotice({ order: { reason, failure } }: { readonly order: OrderDocument }) {
+  if (reason !== 'duplicate-order') return null;
+  return (
+    <div class="card stuck">
+      <h2>This order repeats a lost one</h2>
+      <p>{duplicateAdvice(failure?.firstOrderId)}</p>
     </div>
   );
 }

@@ -50,7 +50,8 @@ export function createCallGuard(
   updates: Pick<PaymentUpdates, 'fresh'> | undefined,
 ) {
   return {
-    noteAttempt: (call: MoneyCall): Promise<void> => calls.noteAttempt(call),
+    noteAttempt: (call: MoneyCall, isRejected: boolean): Promise<void> =>
+      calls.noteAttempt(call, isRejected),
 
     /** @returns undefined if the refund may be sent. @throws Error if the rows cannot be read. */
     async checkRefund(call: MoneyCall, attempt: RefundAttempt): Promise<Stop | undefined> {

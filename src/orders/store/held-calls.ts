@@ -28,7 +28,10 @@ export interface HeldCall extends MoneyCall {
 
 export interface CallState {
   readonly isHeld: boolean;
-  /** It has failed, its last attempt is over an hour old, and no operator has retried it within the last hour. */
+  /**
+   * Its last attempt is from before a restore, or it was stuck or rejected then, over an hour ago. The trigger
+   * `note_retry` counts an operator's retry as an attempt.
+   */
   readonly isOld: boolean;
 }
 
@@ -43,13 +46,14 @@ export function createHeldCallStore(pool: pg.Pool, hasFeed: boolean) {
   return {
     /** The caller has taken the attempt's lease, so a hold that it does not see will see the attempt in flight. */
     async stateOf(call: MoneyCall): Promise<CallState> {
-      const query = prepared(STATE_OF[stepOfCall(call)], [call.sagaId]);
+      const query = prepared(STATE_OF, [call.sagaId, stepOfCall(call)]);
       return (await pool.query<CallState>(query)).rows[0] ?? { isHeld: false, isOld: false };
     },
 
     /** Notes an attempt that has not settled its call. */
-    async noteAttempt(call: MoneyCall): Promise<void> {
-      await pool.query(NOTE_ATTEMPT, [call.sagaId, stepOfCall(call)]);
+    async noteAttempt(call: MoneyCall, isRejected: boolean): Promise<void> {
+      const step = stepOfCall(call);
+      await pool.query(NOTE_ATTEMPT[step], [call.sagaId, step, isRejected]);
     },
 
     /** Stores a hold unless the call has one, and has a worker read the payment. @returns the call's hold. */
@@ -91,32 +95,28 @@ export function createHeldCallStore(pool: pg.Pool, hasFeed: boolean) {
 const isRecent = (time: string): string =>
   `${time} between clock_timestamp() - interval '1 hour' and clock_timestamp() + interval '1 hour'`;
 
-/**
- * A held attempt changes its saga's `updated_at`, so a call that falls back on that time keeps a copy. A reset can send a
- * bare signal again with a new time, so only a retry through the API counts.
- */
-const stateOf = (sagas: string, id: string, step: string, field: string): string => `
-  with failed as (
-    select coalesce(c.last_attempt_at, s.updated_at) as at
-    from persistent_calls c join ${sagas} s on s.${id} = c.saga_id
-    where c.saga_id = $1 and c.step = '${step}'
-      and (c.last_error is not null or s.steps @> '[{"name": "${step}", "${field}": "stuck"}]')
-  ), kept as (
-    update persistent_calls set last_attempt_at = failed.at from failed
-    where saga_id = $1 and step = '${step}' and last_attempt_at is null
-  )
+/** Loading a dump gives the table another OID. A restore's SQL step sets the time to -infinity. */
+const STATE_OF = `
   select ${holdOf('$1')} is not null as "isHeld",
-    exists (select from failed where not ${isRecent('at')}) and not exists (
-      select from operator_actions
-      where saga_id = $1 and step = '${step}' and action = 'retry' and operator is not null and ${isRecent('at')}
+    exists (
+      select from persistent_calls
+      where saga_id = $1 and step = $2 and (last_attempt_in <> tableoid or not ${isRecent('last_attempt_at')})
     ) as "isOld"`;
 
-const STATE_OF = {
-  payment: stateOf('orders', 'order_id', 'payment', 'compensationState'),
-  refund: stateOf('order_refunds', 'refund_id', 'refund', 'state'),
-};
+/**
+ * Only a stuck call can be resolved, so only a stuck or a rejected one gets a time. The attempt decides that, because an
+ * outage of the workers makes a call stuck afterwards.
+ */
+const noteAttempt = (sagas: string, id: string, field: string): string => `
+  update persistent_calls set last_attempt_in = tableoid, last_attempt_at = (
+    select clock_timestamp() from ${sagas} where ${id} = $1
+      and ($3 or steps @> jsonb_build_array(jsonb_build_object('name', $2::text, '${field}', 'stuck')))
+  ) where saga_id = $1 and step = $2`;
 
-const NOTE_ATTEMPT = `update persistent_calls set last_attempt_at = clock_timestamp() where saga_id = $1 and step = $2`;
+const NOTE_ATTEMPT = {
+  payment: noteAttempt('orders', 'order_id', 'compensationState'),
+  refund: noteAttempt('order_refunds', 'refund_id', 'state'),
+};
 
 const NOW_AS_JSON = `to_char(clock_timestamp() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"')`;
 

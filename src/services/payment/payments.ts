@@ -100,11 +100,16 @@ interface Effect {
 
 /** Each method is safe to repeat and to run concurrently. A rejection is thrown as a `Problem`. */
 export interface Payments {
-  /** Charges the payment, or with `manual` only authorizes. A repeat reports the current state. */
+  /**
+   * Charges the payment, or with `manual` only authorizes. A repeat reports the current state.
+   *
+   * @param keyDigest stands for the client's idempotency key. It is not compared between repeats.
+   */
   charge(
     key: string,
     request: ChargeRequest,
     capture: 'automatic' | 'manual',
+    keyDigest?: string,
   ): Promise<Effect & { readonly charge: Charge; readonly isPending: boolean }>;
   capture(key: string, ref: ChargeRef): Promise<Effect & { readonly charge: Charge }>;
   /** Cancels, refunds or blocks the charge, whichever its state needs. */

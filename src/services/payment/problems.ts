@@ -9,6 +9,11 @@ export const PAYMENT_PROBLEMS = problemTypes({
     title: 'The payment was declined',
     detail: 'Nothing was charged, and a repeat under this key gets the same response.',
   },
+  'duplicate-order': {
+    status: 422,
+    title: "Another order has a payment under the client's key",
+    detail: 'Nothing was charged, and a repeat under this key gets the same response.',
+  },
   'charge-voided': {
     status: 409,
     title: 'The charge was compensated',

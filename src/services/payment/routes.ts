@@ -11,6 +11,9 @@ import { Amount, ChargeRequest } from './payments.ts';
 import type { ChargeDetails, Payments } from './payments.ts';
 import { PAYMENT_PROBLEMS } from './problems.ts';
 
+const ChargeHeaders = Type.Object({
+  'order-saga-key-digest': Type.Optional(Type.String({ pattern: '^[0-9a-f]{32}$' })),
+});
 const CaptureBody = Type.Object({ orderId: OrderId }, closed);
 const CompensationBody = Type.Object({ orderId: OrderId, chargeKey: Key }, closed);
 const RefundBody = Type.Object({ orderId: OrderId, amount: Amount }, closed);
@@ -59,13 +62,15 @@ function addChargeRoutes(app: HttpApp, handleKeyedCall: HandleKeyedCall, payment
     ['/authorizations', 'manual'],
   ] as const;
   for (const [path, capture] of paths) {
-    app.post(path, { schema: { body: ChargeRequest } }, (request, reply) =>
+    app.post(path, { schema: { body: ChargeRequest, headers: ChargeHeaders } }, (request, reply) =>
       handleKeyedCall(request, reply, {
         operation: 'charge',
         orderId: request.body.orderId,
         description: request.body.description,
         run: async (key) => {
-          const { charge, isPending, isFirst } = await payments.charge(key, request.body, capture);
+          const keyDigest = request.headers['order-saga-key-digest'];
+          const result = await payments.charge(key, request.body, capture, keyDigest);
+          const { charge, isPending, isFirst } = result;
           if (!isPending) return { status: 201, body: charge, effect: isFirst };
           const body = { chargeKey: key, status: 'pending', paymentId: charge.paymentId };
           return { status: 202, body, effect: isFirst };

@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import type { Browser, Page } from 'playwright-core';
+import { orderWorkflowId } from '../../../src/orders/workflow-id.ts';
+import { keyDigestOf } from '../../../src/worker/key-digests.ts';
 import { startFakeStripe } from '../../support/fake-stripe/server.ts';
 import type { FakeStripe } from '../../support/fake-stripe/server.ts';
 import { startBrowser } from '../../console/browser.ts';
+import { stackOf } from '../../support/launched-stack.ts';
+import { openPool } from '../../support/postgres.ts';
 import { until } from '../../support/until.ts';
 import { startShop, visit } from './shop.ts';
 import type { Shop } from './shop.ts';
@@ -104,6 +109,38 @@ describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js
       [options?.amount, options?.currency, options?.allowedPaymentMethodTypes],
       [Number(params['amount']), params['currency'], types.map(([, type]) => type)],
     );
+    await leave();
+  });
+
+  it('does not offer the bag again if a restore has lost its order', async () => {
+    const tokenize = () => stripe.account.createToken('pm_card_visa', { isManual: true });
+    const { page, add, pay, reads, button, leave } = await visit(browser, shop, (opened) =>
+      standIn(opened, { tokenize }),
+    );
+    await add('Stoneware mug');
+    const bag = await page.evaluate<string>('localStorage.bag');
+    await pay();
+    await reads('You paid $24.00');
+    // To the payment service, the next order now looks like a repeat of a lost one.
+    const { env } = await stackOf(shop.env['DATA_DIR']!);
+    const ledger = openPool(env['PAYMENT_DATABASE_URL']!);
+    const orders = openPool(env['DATABASE_URL']!);
+    const key = randomUUID();
+    const { orderId, tenant } = (await shop.newOrders()).at(-1)!;
+    const { rows } = await orders.query<{ id: string }>('select deployment_id as id from settings');
+    await ledger.query('update provider_payments set key_digest = $1 where order_id = $2', [
+      keyDigestOf(rows[0]!.id, orderWorkflowId(tenant, key)),
+      orderId,
+    ]);
+    await Promise.all([ledger.end(), orders.end()]);
+    const again = JSON.stringify({ ...(JSON.parse(bag) as object), key });
+    await page.evaluate(`localStorage.bag = ${JSON.stringify(again)}`);
+    await page.reload();
+
+    await pay();
+
+    await reads('You have already placed this order', orderId);
+    assert.ok(await button('Pay').isDisabled());
     await leave();
   });
 

@@ -53,6 +53,7 @@ describe('checker.selftest: decisions', () => {
     ['after a full refund', {}, [review(CANCELLED, {})], 0],
     ['of a terminated workflow', {}, [{ type: 'interference', orderId: CANCELLED }], 0],
     ['for a rejection that no service made', { reason: 'order-rejected' }, [], 1],
+    ['as a duplicate, because no run restores a backup', { reason: 'duplicate-order' }, [FAULT], 1],
     ['for an outage that never was', UNAVAILABLE, [], 1],
     ['in an outage', UNAVAILABLE, [FAULT], 0],
     [

@@ -24,6 +24,13 @@ describe("the payment service and the shop's Stripe account", () => {
     services.push(await startStripeService(database.pool, stripe, env));
     return services.at(-1)!;
   }
+  const chargeWithDigest = (service: StripeService, orderId: string) =>
+    service.send(
+      '/charges',
+      `${orderId}:pay`,
+      { orderId, amount: 1_000, currency: 'USD', paymentMethod: 'pm_card_visa' },
+      { 'order-saga-key-digest': 'a'.repeat(32) },
+    );
   const count = (wanted: string): number =>
     stripe.requests.filter(({ operation }) => operation === wanted).length;
   async function findings(service: StripeService): Promise<string[]> {
@@ -143,6 +150,51 @@ describe("the payment service and the shop's Stripe account", () => {
     assert.deepEqual(stripe.account.intents(), []);
   });
 
+  it('charges once if workers with and without the digest take turns', async () => {
+    const service = await start();
+    const restore = await backUp(database.pool);
+    assert.equal((await service.charge(order, { currency: 'USD' })).status, 201);
+    assert.equal((await chargeWithDigest(service, order)).status, 201);
+    await restore();
+
+    await until(async () => (await chargeWithDigest(service, order)).status === 201);
+
+    assert.equal(stripe.moneyOf(order).charges, 1);
+  });
+
+  it('rejects another order with the same key digest, without a call to Stripe', async () => {
+    const [service, other] = [await start(), newOrder()];
+    assert.equal((await chargeWithDigest(service, order)).status, 201);
+
+    const { summary, body } = await chargeWithDigest(service, other);
+
+    assert.deepEqual([summary, body['firstOrderId']], ['422 duplicate-order', order]);
+    assert.deepEqual([count('create'), count('search')], [1, 0]);
+    assert.equal((await service.compensate(other)).summary, '200 voided');
+    assert.equal((await chargeWithDigest(service, other)).summary, '409 charge-voided');
+    assert.equal((await chargeWithDigest(service, order)).status, 201);
+    assert.deepEqual([await service.ledger(other), stripe.moneyOf(order).refunded], [[], 0]);
+  });
+
+  it('makes no payment for a duplicate whose repeat lacks the digest', async () => {
+    const [service, other] = [await start(), newOrder()];
+    await chargeWithDigest(service, order);
+    await chargeWithDigest(service, other);
+
+    const { status } = await service.charge(other, { currency: 'USD' });
+
+    assert.deepEqual([status, count('create')], [402, 1]);
+  });
+
+  it('charges if the other order with the digest has no payment', async () => {
+    const service = await start();
+    const recover = stripe.reject('create', new ApiError(503, 'Stripe is down.'));
+    assert.equal((await chargeWithDigest(service, order)).status, 503);
+    recover();
+
+    assert.equal((await definite(() => chargeWithDigest(service, newOrder()))).status, 201);
+  });
+
   describe('while a listing of its payments has not finished', () => {
     /** Starts a process whose first listing waits until the test ends. */
     async function stalled(): Promise<StripeService> {
@@ -180,6 +232,21 @@ describe("the payment service and the shop's Stripe account", () => {
         [201, 201],
       );
       assert.equal(stripe.intentsOf(order).length, 1);
+    });
+
+    it('rejects another order with the key digest of a lost one', async () => {
+      const first = await start();
+      const restore = await backUp(database.pool);
+      assert.equal((await chargeWithDigest(first, order)).status, 201);
+      await first.app.close();
+      await restore();
+      stripe.expireKeys();
+      const [service, other] = [await stalled(), newOrder()];
+
+      const { summary, body } = await chargeWithDigest(service, other);
+
+      assert.deepEqual([summary, body['firstOrderId']], ['422 duplicate-order', order]);
+      assert.equal(stripe.account.intents().length, 1);
     });
 
     it('does not take a search result whose key differs in case', async () => {

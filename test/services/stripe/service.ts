@@ -52,8 +52,12 @@ export async function startStripeService(
   const app = buildAdapterApp(deps, createStripeProvider(config, logger));
   await app.ready();
 
-  async function send(url: string, key?: string, payload?: object): Promise<Response> {
-    const headers = { authorization: `Bearer ${TOKEN}`, ...(key && { 'idempotency-key': key }) };
+  async function send(url: string, key?: string, payload?: object, more = {}): Promise<Response> {
+    const headers = {
+      ...more,
+      authorization: `Bearer ${TOKEN}`,
+      ...(key && { 'idempotency-key': key }),
+    };
     const post = payload && ({ method: 'POST', payload } as const);
     const response = await app.inject({ url, headers, ...post });
     const { statusCode: status } = response;

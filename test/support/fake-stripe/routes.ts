@@ -88,13 +88,17 @@ export function routeOf(
   }
 
   function search(): object {
-    const [, name, quoted] = /^metadata\["(\w+)"\]:(".*")$/.exec(params['query'] ?? '') ?? [];
-    if (name === undefined) throw new ApiError(400, 'Invalid query.', { param: 'query' });
-    // Stripe's search ignores case.
-    const value = (JSON.parse(quoted!) as string).toLowerCase();
+    const clauses = (params['query'] ?? '').split(/ OR (?=metadata)/).map((clause) => {
+      const [, name, quoted] = /^metadata\["(\w+)"\]:(".*")$/.exec(clause) ?? [];
+      if (name === undefined) throw new ApiError(400, 'Invalid query.', { param: 'query' });
+      // Stripe's search ignores case.
+      return [name, (JSON.parse(quoted!) as string).toLowerCase()] as const;
+    });
     const found = account
       .intents()
-      .filter(({ metadata }) => metadata[name]?.toLowerCase() === value);
+      .filter(({ metadata }) =>
+        clauses.some(([name, value]) => metadata[name]?.toLowerCase() === value),
+      );
     return { ...page(found), object: 'search_result' };
   }
 

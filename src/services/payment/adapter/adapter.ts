@@ -24,8 +24,8 @@ export function createAdapter(context: Context, recovery: Recovery): Payments {
     charge: queued(
       context,
       (...[chargeKey]) => chargeKey,
-      (chargeKey, request, mode) =>
-        charge(context, recovery, { ...request, chargeKey, capture: mode }),
+      (chargeKey, request, mode, keyDigest) =>
+        charge(context, recovery, { ...request, chargeKey, capture: mode, keyDigest }),
     ),
     capture: queued(context, byCharge, (_key, ref) => capture(context, recovery, ref)),
     compensate: queued(context, byCharge, (key, ref) => compensate(context, recovery, key, ref)),

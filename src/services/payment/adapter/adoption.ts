@@ -6,7 +6,7 @@ import { pagesOf } from './pages.ts';
 import { adoptPayment, findPayments, StaleRow } from './payment-rows.ts';
 import type { PaymentRow } from './payment-rows.ts';
 import { unknownOutcome } from './provider-errors.ts';
-import type { ProviderPayment } from './provider.ts';
+import type { NewPayment, ProviderPayment } from './provider.ts';
 import { keepTurn } from './schedule.ts';
 import { observe } from './transitions.ts';
 
@@ -17,8 +17,8 @@ const FIRST_ADOPTION_MS = 7 * 86_400_000;
 
 export interface Adoption {
   listAndAdopt(): Promise<void>;
-  /** Adopts the payments of one charge. @returns false if the provider has no search. */
-  searchAndAdopt(chargeKey: string): Promise<boolean>;
+  /** Adopts the payments of one charge, and of its key digest. @returns false if the provider has no search. */
+  searchAndAdopt(charge: NewPayment): Promise<boolean>;
   /** Whether a listing has ever finished on this database. */
   hasCheckpoint(): Promise<boolean>;
 }
@@ -46,8 +46,8 @@ export function createAdoption(context: Context, signal: AbortSignal): Adoption 
     await moveCheckpoint(checkpoint, newest);
   }
 
-  async function searchAndAdopt(chargeKey: string): Promise<boolean> {
-    const found = await provider.search?.(chargeKey).catch(unknownOutcome);
+  async function searchAndAdopt({ chargeKey, keyDigest }: NewPayment): Promise<boolean> {
+    const found = await provider.search?.(chargeKey, keyDigest).catch(unknownOutcome);
     if (found === undefined) return false;
     await adopt(found.filter(isConfirmed));
     await adopt(found.filter(isUnconfirmed));

@@ -21,9 +21,9 @@ export async function charge(
   recovery: Recovery,
   request: NewPayment,
 ): ReturnType<Payments['charge']> {
-  let before = requireLive(await openPayment(context.pool, request));
-  if (!isCreated(before) && (await recovery.catchUpOn(request.chargeKey))) {
-    before = requireLive(await openPayment(context.pool, request));
+  let before = await open(context, request);
+  if (!isCreated(before) && (await recovery.catchUpOn(request))) {
+    before = await open(context, request);
   }
   if (isCreated(before) && before.state === 'paid') {
     return { charge: await report(context, before), isPending: false, isFirst: false };
@@ -41,6 +41,19 @@ export async function charge(
   const isFirst = row.state !== before.state;
   if (row.state === 'open') await markPending(context.pool, row);
   return { charge: await report(context, row, isNew), isPending: row.state === 'open', isFirst };
+}
+
+/**
+ * One key of a client gets one payment. If a restore has lost its order of $45, a retry is a new order, and would
+ * otherwise take another $45.
+ *
+ * @throws Problem if the charge is a duplicate, or was declined or compensated.
+ */
+async function open({ pool }: Context, request: NewPayment): Promise<PaymentRow> {
+  const { firstOrderId, ...row } = await openPayment(pool, request);
+  if (firstOrderId === null || isCreated(row) || row.isCompensated) return requireLive(row);
+  if (row.state === 'open') await savePayment(pool, row, { state: 'declined' });
+  throw new Problem(PAYMENT_PROBLEMS['duplicate-order'], { fields: { firstOrderId } });
 }
 
 /** A payment whose id is not saved is never confirmed, so a second create is harmless. */

@@ -64,22 +64,33 @@ export async function findPayment(
   throw new Problem(SERVICE_PROBLEMS['order-mismatch']);
 }
 
+export interface OpenedRow extends PaymentRow {
+  /** Another order whose payment, in any state, has the request's key digest. */
+  readonly firstOrderId: string | null;
+}
+
+/** With `limit 1` in place of the aggregate, Postgres may scan the whole table until it has statistics. */
+const FIRST_ORDER_ID = `(
+  select (array_agg(order_id order by order_id))[1] from provider_payments
+  where key_digest = $7 and order_id <> $2 and payment_id is not null)`;
+
 /** Inserts the row of a charge, or returns the one that is there. @throws Problem `idempotency-key-reused`. */
-export async function openPayment(pool: pg.Pool, payment: NewPayment): Promise<PaymentRow> {
+export async function openPayment(pool: pg.Pool, payment: NewPayment): Promise<OpenedRow> {
   const { chargeKey, orderId, amount, currency, capture } = payment;
-  const { paymentMethod, paymentCustomer, returnUrl } = payment;
+  const { paymentMethod, paymentCustomer, returnUrl, keyDigest } = payment;
   // Stored digests must keep matching. Append a new field only for requests that have it.
   const digest = createHash('sha256')
     .update(JSON.stringify([paymentMethod, paymentCustomer, returnUrl]))
     .digest('hex');
-  const { rows } = await pool.query<PaymentRow>(
-    `insert into provider_payments as p (charge_key, order_id, amount_minor, currency, capture, request_digest)
-     values ($1, $2, $3, $4, $5, $6)
-     on conflict (charge_key) do update set request_digest = coalesce(p.request_digest, $6)
+  const { rows } = await pool.query<OpenedRow>(
+    `insert into provider_payments as p (charge_key, order_id, amount_minor, currency, capture, request_digest, key_digest)
+     values ($1, $2, $3, $4, $5, $6, $7)
+     on conflict (charge_key) do update set request_digest = coalesce(p.request_digest, $6),
+       key_digest = coalesce(p.key_digest, $7)
      where p.currency is null
        or (p.order_id, p.amount_minor, p.currency, p.capture, coalesce(p.request_digest, $6)) = ($2, $3, $4, $5, $6)
-     returning ${COLUMNS}`,
-    [chargeKey, orderId, amount, currency, capture, digest],
+     returning ${COLUMNS}, ${FIRST_ORDER_ID} as "firstOrderId"`,
+    [chargeKey, orderId, amount, currency, capture, digest, keyDigest],
   );
   if (rows[0] === undefined) throw new Problem(KEY_REUSED);
   return rows[0];
@@ -153,14 +164,15 @@ const ledgerTimes = (state: string): string => `
  */
 export async function adoptPayment(
   pool: pg.Pool,
-  { chargeKey, orderId, amount, currency, capture, id }: ProviderPayment,
+  { chargeKey, orderId, amount, currency, capture, id, keyDigest }: ProviderPayment,
 ): Promise<CreatedRow | undefined> {
   const { rows } = await pool.query<CreatedRow>(
-    `insert into provider_payments as p (charge_key, order_id, amount_minor, currency, capture, payment_id)
-     values ($1, $2, $3, $4, $5, $6)
-     on conflict (charge_key) do update set amount_minor = $3, currency = $4, capture = $5, payment_id = $6
+    `insert into provider_payments as p (charge_key, order_id, amount_minor, currency, capture, payment_id, key_digest)
+     values ($1, $2, $3, $4, $5, $6, $7)
+     on conflict (charge_key) do update set amount_minor = $3, currency = $4, capture = $5, payment_id = $6,
+       key_digest = coalesce(p.key_digest, $7)
      where p.payment_id is null and p.state = 'open' and p.order_id = $2 returning ${COLUMNS}`,
-    [chargeKey, orderId, amount, currency, capture, id],
+    [chargeKey, orderId, amount, currency, capture, id, keyDigest],
   );
   return rows[0];
 }

@@ -15,6 +15,8 @@ export interface NewPayment {
   readonly paymentCustomer?: string | undefined;
   readonly returnUrl?: string | undefined;
   readonly description?: string | undefined;
+  /** Store it with the payment, and return it. Otherwise a client's key that a restore has lost charges again. */
+  readonly keyDigest?: string | undefined;
 }
 
 export interface ProviderPayment {
@@ -29,6 +31,7 @@ export interface ProviderPayment {
   readonly amount: number;
   readonly currency: string;
   readonly capture: 'automatic' | 'manual';
+  readonly keyDigest?: string | undefined;
   readonly declineCode?: string | undefined;
   readonly nextAction?: NextAction | undefined;
 }
@@ -155,10 +158,10 @@ export interface Provider {
   /** All payments of the account that were created in a period. It may take up to a minute. */
   totals?(period: Period, cursor?: string): Promise<ProviderTotalsPage>;
   /**
-   * The payments of one charge. Undefined if the account has no search. It may miss a payment only while a repeated
-   * `create` under the same key still returns that payment.
+   * The payments of one charge, and those with this `keyDigest`. Undefined if the account has no search. It may miss a
+   * payment only while a repeated `create` under the same key still returns that payment.
    */
-  search?(chargeKey: string): Promise<readonly ProviderPayment[] | undefined>;
+  search?(chargeKey: string, keyDigest?: string): Promise<readonly ProviderPayment[] | undefined>;
   /** What the account or the key cannot do, for `doctor`. It must move no money. */
   diagnose?(): Promise<readonly Finding[]>;
 }

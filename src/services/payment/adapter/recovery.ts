@@ -9,6 +9,7 @@ import { providerUnavailable } from '../problems.ts';
 import { createAdoption } from './adoption.ts';
 import type { Context } from './context.ts';
 import { hasPayment, newestPaymentIds } from './payment-rows.ts';
+import type { NewPayment } from './provider.ts';
 import { createQueue } from './queue.ts';
 import { takeTurn } from './schedule.ts';
 
@@ -27,7 +28,7 @@ export interface Recovery {
   /** Adopts payments only if rows may be missing. @returns whether it did. @throws Problem 503. */
   catchUp(): Promise<boolean>;
   /** Works like `catchUp`, for a charge that is about to be created. It does not wait for a long adoption. */
-  catchUpOn(chargeKey: string): Promise<boolean>;
+  catchUpOn(charge: NewPayment): Promise<boolean>;
   /** Names a payment whose id has just been committed. If its row disappears, the database was restored. */
   remember(paymentId: string): void;
 }
@@ -82,8 +83,11 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
     return true;
   }
 
-  /** A search misses only payments so new that the provider still replays their create. */
-  async function catchUpOn(chargeKey: string): Promise<boolean> {
+  /**
+   * A search misses only the newest payments. The provider still replays their create, and the listing begins with
+   * them.
+   */
+  async function catchUpOn(charge: NewPayment): Promise<boolean> {
     if (!(await isBehind())) return false;
     const spentMs = adoptingSince === undefined ? 0 : performance.now() - adoptingSince;
     const stillListing = new Error('The listing has used up its head start');
@@ -93,7 +97,7 @@ export function createRecovery(context: Context, signal: AbortSignal): Recovery 
     } catch (error) {
       if (error !== stillListing) throw error;
     }
-    if (await adoption.searchAndAdopt(chargeKey)) return true;
+    if (await adoption.searchAndAdopt(charge)) return true;
     const isNewInstall = losses === 1 && !(await adoption.hasCheckpoint());
     if (!isNewInstall) await adoptLost();
     return true;

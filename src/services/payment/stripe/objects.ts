@@ -35,6 +35,7 @@ export function toPayment(intent: Stripe.PaymentIntent): ProviderPayment {
     status,
     chargeKey: metadataOf(intent)['charge_key'] ?? '',
     orderId: metadataOf(intent)['order_id'] ?? '',
+    keyDigest: metadataOf(intent)['key_digest'],
     amount: fromStripeAmount(amount, currency),
     currency,
     capture: intent.capture_method === 'manual' ? 'manual' : 'automatic',

@@ -129,11 +129,14 @@ export function createStripeProvider(
     },
     refunds: refundsOf,
 
-    async search(chargeKey) {
-      const query = `metadata["charge_key"]:${JSON.stringify(chargeKey)}`;
+    async search(chargeKey, keyDigest) {
+      const orDigest = keyDigest === undefined ? '' : ` OR metadata["key_digest"]:"${keyDigest}"`;
+      const query = `metadata["charge_key"]:${JSON.stringify(chargeKey)}${orDigest}`;
       const page = await ifOffered(intents.search({ query, limit: 100 }), fail);
       // Stripe's search ignores case.
-      return page && listed.read(itemsOf(page)).filter((one) => one.chargeKey === chargeKey);
+      const isMatch = (one: ProviderPayment): boolean =>
+        one.chargeKey === chargeKey || (keyDigest !== undefined && one.keyDigest === keyDigest);
+      return page && listed.read(itemsOf(page)).filter(isMatch);
     },
     ...changes,
     totals: createTotals(stripe, { refunds: refundsOf, dispute: changes.dispute }, fail),
@@ -148,7 +151,11 @@ function paramsOf(payment: NewPayment): Stripe.PaymentIntentCreateParams {
     amount: toStripeAmount(amount, currency),
     currency: currency.toLowerCase(),
     ...(!isToken(paymentMethod) && { payment_method: paymentMethod }),
-    metadata: { order_id: payment.orderId, charge_key: payment.chargeKey },
+    metadata: {
+      order_id: payment.orderId,
+      charge_key: payment.chargeKey,
+      ...(payment.keyDigest !== undefined && { key_digest: payment.keyDigest }),
+    },
     ...(customer !== undefined && { customer }),
     ...(description !== undefined && { description }),
     ...(payment.capture === 'manual' && { capture_method: 'manual' }),
