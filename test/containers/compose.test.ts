@@ -37,6 +37,7 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
   let up: string;
   let upgrade: string;
   let restore: string;
+  let runSqlFile: string;
   /** What the reader's shell has defined so far. */
   let definitions = '';
 
@@ -299,20 +300,14 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
       join(shop.folder, 'restore.sql'),
       await fromBackups(/update persistent_calls.*/),
     );
-    await paste(
-      restore +
-        backups.take(/migrate/) +
-        backups.take(/restore\.sql/) +
-        backups.take(/up --detach api/),
-    );
-    await until(() => isUp(`${shop.apiUrl}/startupz`));
+    runSqlFile = await fromBackups(/docker compose .*SQL_FILE.*/);
+    await paste(`${restore}${backups.take(/migrate/)}SQL_FILE=restore.sql\n${runSqlFile}`);
+    await paste(backups.take(/up --wait payment inventory worker/) + backups.take(/doctor/));
     const resolve = await shop.send(`/orders/${stuck.orderId}/undo/resolve`, {
       token: 'ops-token',
       body: { step: 'payment', who: 'ada', why: 'paid since the backup', paidOutside: true },
     });
     assert.equal(resolve.status, 202, resolve.text);
-    assert.equal(await shop.compose('ps', '--all', '--quiet', 'worker'), '');
-    await paste(backups.take(/up --wait worker/) + backups.take(/doctor/));
 
     assert.deepEqual(
       [await ended(shop, stuck.orderId), await ledgersOf(shop, stuck.orderId)],
@@ -362,13 +357,16 @@ describe('docs/compose.md and docs/backups.md, on a Docker engine and in a clone
       await fromBackups(/update webhook_endpoints[^`]*/),
     );
 
-    await paste(await fromBackups(/docker compose .* < isolate\.sql/));
+    await paste(`SQL_FILE=isolate.sql\n${runSqlFile}`);
 
     assert.deepEqual(Object.values((await shop.get('/webhook-endpoints')).json), [[]]);
   });
 
   it('has no other command', () => {
-    assert.deepEqual([...left(), ...backups.left()], []);
+    // The other blocks are not for Compose.
+    const ofCompose = backups.left().filter((block) => block.includes('docker'));
+
+    assert.deepEqual([...left(), ...ofCompose], [`${runSqlFile}\n`]);
   });
 
   it('stops each process cleanly', async () => {

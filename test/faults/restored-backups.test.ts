@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ROOT } from '../support/build.ts';
 import { ended, held } from '../support/money.ts';
 import { execute } from '../support/process.ts';
 import { resetToStart } from '../support/reset.ts';
@@ -124,7 +126,7 @@ describe('faults: a backup is restored', () => {
     assert.deepEqual(await held(rig, orderId), NOTHING);
   }).timeout(240_000);
 
-  it('restores both from before a resolve: a resolve that is repeated before a worker starts stops the refund', async () => {
+  it('restores both from before a resolve: the refund waits until the resolve is repeated', async () => {
     const { api, worker } = rig.roles;
     await rig.payment.faults([{ operation: 'refund', fault: 'error-before', status: 503 }]);
     const soldOut = { ...ORDER, items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -146,9 +148,11 @@ describe('faults: a backup is restored', () => {
       restore(rig.temporalServer, 'temporal', 'SIGTERM'),
     ]);
 
-    await api.start();
+    const manual = await readFile(join(ROOT, 'docs/backups.md'), 'utf8');
+    await rig.ordersPool.query(/update persistent_calls.*/.exec(manual)![0]);
+    await Promise.all([api.start(), worker.start()]);
+    await until(async () => (await rig.get(path)).text.includes('from before a restore'));
     assert.equal((await resolve()).status, 202);
-    await worker.start();
 
     assert.equal(await ended(rig, orderId), 'cancelled');
     const calls = await rig.payment.calls(orderId);

@@ -41,6 +41,8 @@ export interface RunningStack extends ApiClient {
   readonly killAll: () => Promise<void>;
   /** Starts what was killed or stopped again, on the same data. */
   readonly startAgain: () => Promise<void>;
+  /** Stops the stack gracefully, acts on its data, and starts it again. */
+  readonly whileStopped: (act: () => Promise<void>) => Promise<void>;
   /** Stops the stack gracefully and starts the current build on its data. */
   readonly upgrade: () => Promise<void>;
   /** Deletes Temporal's data, and restarts the server. */
@@ -182,6 +184,11 @@ export async function startStack(
     },
     startAgain: async () => {
       launcher = await launch(env, apiUrl);
+    },
+    whileStopped: async (act) => {
+      await launcher.stop();
+      await act();
+      await stack.startAgain();
     },
     upgrade: async () => {
       await launcher.stop();
