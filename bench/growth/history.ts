@@ -71,7 +71,7 @@ const REFUNDS = `
 /** The views are those that the demo service returns for the ledger below. */
 const STORED_PAYMENTS = `
   insert into order_payments (order_id, view, seen_at, follows_compensation, settlements, owed_minor, announced,
-    dispute_changed_at)
+    dispute_changed_at, dispute_changes)
   select id,
     jsonb_build_object('version', 1, 'state', case when is_cancelled then 'refunded' else 'charged' end,
       'amountCharged', 1000, 'dispute', null,
@@ -83,7 +83,9 @@ const STORED_PAYMENTS = `
       'id', 'du_' || left(md5(id || ':pay'), 24), 'status', 'lost', 'amount', 1000, 'reason', 'fraudulent')) end,
     jsonb_strip_nulls(jsonb_build_object('charge', ${iso('placed_at')}, provider_id, ${iso('made_at')},
       provider_id || ':' || status, ${iso('coalesce(failed_at, made_at)')})),
-    is_cancelled, '[]', 0, '{}', case when disputed_at is not null then array[disputed_at] end
+    is_cancelled, '[]', 0, '{}', case when disputed_at is not null then array[disputed_at] end,
+    case when disputed_at is null then '[]' else jsonb_build_array(jsonb_build_object(
+      'at', disputed_at, 'id', 'du_' || left(md5(id || ':pay'), 24), 'status', 'lost', 'amount', 1000)) end
   from past, lateral (
     select case when is_cancelled then placed_at else refunded_at end as made_at,
       're_' || left(md5(case when is_cancelled then id || ':comp:pay' else refund_key end), 24) as provider_id,

@@ -8,6 +8,7 @@ import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/records.ts
 import { ORDERS_TABLE } from '../../src/orders/store/order-rows.ts';
 import { createRecords } from '../../src/saga/postgres/records.ts';
 import { readFailingCalls, withOpenWork } from '../../src/orders/store/open-work.ts';
+import { createMovementStore } from '../../src/orders/store/movements.ts';
 import { createOrderChanges } from '../../src/orders/store/order-changes.ts';
 import { createOrderEvidence } from '../../src/orders/store/order-evidence.ts';
 import { createOrderLists } from '../../src/orders/store/order-lists.ts';
@@ -184,6 +185,19 @@ const INTRUSIONS: {
     feedPosition: () => Promise.resolve(),
     withRefunds: () => Promise.resolve(),
   },
+  movements: {
+    ofOrder: async ({ movements }, { owned }) => {
+      assert.deepEqual(await movements.ofOrder(INTRUDER, owned.orderId), []);
+    },
+    count: async ({ movements }) => {
+      // An open order counts in any later period.
+      const period = { from: new Date('2100-01-01'), to: new Date('2100-02-01') };
+      assert.ok((await movements.count({ ...period, tenant: OWNER })) > 0);
+      assert.equal(await movements.count({ ...period, tenant: `another ${INTRUDER}` }), 0);
+    },
+    // It selects what `count` does, through a cursor.
+    ofPeriod: () => Promise.resolve(),
+  },
   notes: {
     noteCanceller: ({ notes }, { wanted }) => notes.noteCanceller(anInput(wanted), { who: 'eve' }),
   },
@@ -223,6 +237,7 @@ const OF_ALL_TENANTS = [
   'resolvedSince',
   'feedPosition',
   'withRefunds',
+  'ofPeriod',
   'needingAttention',
   'takeUntouched',
   'takeWaiting',
@@ -458,6 +473,7 @@ function storesOn(pool: pg.Pool) {
     changes: createOrderChanges(pool, LIMITS),
     lists: createOrderLists(pool, LIMITS),
     periods: createOrderPeriods(pool, LIMITS),
+    movements: createMovementStore(pool, LIMITS),
     notes: createOrderNotes(pool),
     redaction: createRedaction(pool, LIMITS),
     refunds: {

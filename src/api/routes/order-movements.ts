@@ -39,7 +39,7 @@ export function addOrderMovementRoute(app: HttpApp, context: RouteContext): void
     },
     async (request) => {
       const order = await readOrder(request, request.params.orderId);
-      return { movements: [...(await store.ofOrder(order.id))] };
+      return { movements: [...(await store.ofOrder(order.tenant, order.id))] };
     },
   );
 }

@@ -21,12 +21,13 @@ export interface OrderMovements {
 }
 
 /** Bounds the memory. */
-const PAGE_SIZE = 500;
+const PAGE_SIZE = 100;
 
 export function createMovementStore(pool: pg.Pool, limits: Limits) {
   return {
-    async ofOrder(orderId: string): Promise<readonly Movement[]> {
-      const [row] = (await pool.query<Columns>(selectOrder(limits), [orderId])).rows;
+    async ofOrder(tenant: string, orderId: string): Promise<readonly Movement[]> {
+      const sql = `${selectOrder(limits)} and o.tenant = $2`;
+      const [row] = (await pool.query<Columns>(sql, [orderId, tenant])).rows;
       return row === undefined ? [] : movementsIn(row).movements;
     },
 
