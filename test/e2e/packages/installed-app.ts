@@ -14,6 +14,7 @@ import type { TestProcess } from '../../support/process.ts';
 import { stopStack } from '../../support/stack.ts';
 import { temporalCli } from '../../support/temporal-cli.ts';
 import { apiClient } from '../../support/wire.ts';
+import { itRunsTheJobsAfterCheckout } from './after-checkout.ts';
 import packageJson from '../../../package.json' with { type: 'json' };
 
 /** One user's session with the app that a `before` hook has installed into the project. */
@@ -79,6 +80,8 @@ export function itRunsAsInstalled(project: () => Project): void {
     assert.match(placed, /^ORD-\w+ +confirmed$/m);
     assert.equal(await cli('stock', 'get', 'BOOK'), 'BOOK: 5 on hand, 2 reserved, 3 available\n');
   });
+
+  itRunsTheJobsAfterCheckout(() => ({ folder: project().folder, url: api }));
 
   it('runs the checks and steps that its settings name', async () => {
     const { post, send } = apiClient(api);
