@@ -416,6 +416,7 @@ describe('/openapi.json', () => {
         'custom-unavailable': withEntry('ORDER_STEPS', 'fails'),
         'custom-expired': withEntry('ORDER_STEPS', 'expires'),
         'payment-declined': () => outcome({ paymentMethod: 'pm_declined' }),
+        'duplicate-order': () => outcome({ paymentMethod: 'pm_duplicate' }),
         'out-of-stock': () => outcome({ items: [{ sku: 'SOLD-OUT', quantity: 1 }] }),
         'payment-unavailable': () => outcome({ paymentMethod: 'pm_lost' }),
         'inventory-unavailable': () => outcome({ items: [{ sku: 'LOST', quantity: 1 }] }),

@@ -208,6 +208,8 @@ function fakeServices(): Activities {
       if (paymentMethod === 'pm_declined') throw rejection(FAILURES.paymentDeclined);
       if (paymentMethod === 'pm_no_funds')
         throw rejection(FAILURES.paymentDeclined, { declineCode: 'insufficient_funds' });
+      if (paymentMethod === 'pm_duplicate')
+        throw rejection(FAILURES.duplicateOrder, { firstOrderId: 'ORD-lost' });
       if (paymentMethod === 'pm_lost') throw lost();
       if (paymentMethod === 'pm_hold') await untilCancelled();
       return paymentMethod === 'pm_pending' ? pending() : {};

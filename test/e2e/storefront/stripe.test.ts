@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import type { Browser, Page } from 'playwright-core';
 import { orderWorkflowId } from '../../../src/orders/workflow-id.ts';
 import { keyDigestOf } from '../../../src/worker/key-digests.ts';
@@ -114,18 +113,18 @@ describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js
 
   it('does not offer the bag again if a restore has lost its order', async () => {
     const tokenize = () => stripe.account.createToken('pm_card_visa', { isManual: true });
-    const { page, add, pay, reads, button, leave } = await visit(browser, shop, (opened) =>
+    const { page, add, pay, reads, leave } = await visit(browser, shop, (opened) =>
       standIn(opened, { tokenize }),
     );
     await add('Stoneware mug');
-    const bag = await page.evaluate<string>('localStorage.bag');
     await pay();
     await reads('You paid $24.00');
+    await add('Stoneware mug');
     // To the payment service, the next order now looks like a repeat of a lost one.
     const { env } = await stackOf(shop.env['DATA_DIR']!);
     const ledger = openPool(env['PAYMENT_DATABASE_URL']!);
     const orders = openPool(env['DATABASE_URL']!);
-    const key = randomUUID();
+    const key = await page.evaluate<string>('JSON.parse(localStorage.bag).key');
     const { orderId, tenant } = (await shop.newOrders()).at(-1)!;
     const { rows } = await orders.query<{ id: string }>('select deployment_id as id from settings');
     await ledger.query('update provider_payments set key_digest = $1 where order_id = $2', [
@@ -133,14 +132,11 @@ describe('the storefront with Stripe keys, on stand-ins for Stripe and Stripe.js
       orderId,
     ]);
     await Promise.all([ledger.end(), orders.end()]);
-    const again = JSON.stringify({ ...(JSON.parse(bag) as object), key });
-    await page.evaluate(`localStorage.bag = ${JSON.stringify(again)}`);
-    await page.reload();
 
     await pay();
 
     await reads('You have already placed this order', orderId);
-    assert.ok(await button('Pay').isDisabled());
+    assert.equal(await page.locator('#count').textContent(), '0');
     await leave();
   });
 
