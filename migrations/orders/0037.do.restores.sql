@@ -1,3 +1,22 @@
+-- Running transactions lock these tables in different orders. Each try gives up before a deadlock would cost a victim.
+do $$
+declare
+  usual_timeout text := current_setting('lock_timeout');
+begin
+  set local lock_timeout = 100;
+  for try in 1 .. 50 loop
+    begin
+      lock table settings, persistent_calls, operator_actions;
+      exit;
+    exception when lock_not_available then
+      if try = 50 then raise; end if;
+      perform pg_sleep(0.1);
+    end;
+  end loop;
+  perform set_config('lock_timeout', usual_timeout, true);
+end
+$$;
+
 -- Part of each charge's key digest. A restore keeps it, and a new installation draws another. So two deployments on one
 -- provider's account may use the same idempotency keys.
 alter table settings add column deployment_id uuid not null default gen_random_uuid();

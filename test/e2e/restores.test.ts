@@ -181,7 +181,7 @@ for (const [what, method, settings] of [
       const yesterday = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
       const [, , ...args] = (await fromManual(/order-saga audit/))
         .trim()
-        .replace('"$BACKUP_DAY"', yesterday)
+        .replace('2026-01-31', yesterday)
         .replace('lost.csv', file)
         .split(' ');
 
