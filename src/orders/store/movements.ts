@@ -51,12 +51,10 @@ export function createMovementStore(pool: pg.Pool, limits: Limits) {
           for (let isFull = true; isFull;) {
             const { rows } = await tx.query<Columns>(`fetch ${PAGE_SIZE} from ${cursor}`);
             await onPage(
-              rows
-                .map(movementsIn)
-                .map(({ order, movements }) => ({
-                  order,
-                  movements: movements.filter(isInPeriod),
-                })),
+              rows.map(movementsIn).map(({ order, movements }) => ({
+                order,
+                movements: movements.filter(isInPeriod),
+              })),
             );
             isFull = rows.length === PAGE_SIZE;
           }
