@@ -146,26 +146,37 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     await updatedAgo(call, '2 hours');
   }
 
-  /** test/e2e/restores.test.ts loads a real one. */
-  const loadDump = ({ sagaId }: MoneyCall) =>
-    query(
-      'update persistent_calls set last_attempt_in = 1 where saga_id = $1 and last_attempt_in is not null',
-      sagaId,
-    );
+  /** Changes parts of the call's `home_of_calls()`. test/e2e/restores.test.ts loads a real dump. */
+  async function move({ sagaId }: MoneyCall, ...parts: ('table' | 'cluster' | 'version')[]) {
+    for (const part of parts) {
+      await query(
+        'update persistent_calls set last_attempt_in[$2] = 1 where saga_id = $1 and last_attempt_in is not null',
+        sagaId,
+        ['table', 'cluster', 'version'].indexOf(part) + 1,
+      );
+    }
+  }
+  const loadDump = (call: MoneyCall) => move(call, 'table');
 
   async function runRestoreSql(): Promise<void> {
     const manual = await readFile(new URL('../../docs/backups.md', import.meta.url), 'utf8');
     await query(/update persistent_calls.*/.exec(manual)![0]);
   }
 
-  const retriedAgo = (call: MoneyCall, time: string, operator: string | null = 'ops') =>
+  const retriedAgo = (
+    call: MoneyCall,
+    time: string,
+    operator: string | null = 'ops',
+    isRebuilt = false,
+  ) =>
     query(
       `insert into operator_actions (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled)
-       values ('any', 'demo', $1, $2, 'retry', 'ada', $3, 'fixed', now() - $4::interval, true)`,
+       values ('any', 'demo', $1, $2, 'retry', 'ada', $3, 'fixed', now() - $4::interval, $5)`,
       call.sagaId,
       stepOfCall(call),
       operator,
       time,
+      isRebuilt,
     );
 
   async function minutesSinceAttempt({ sagaId }: MoneyCall): Promise<unknown> {
@@ -301,6 +312,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
             await fail(call);
             await retriedAgo(call, '0');
             await restore(call);
+            await retriedAgo(call, '1 minute', 'ops', true);
             assert.match(await attempt(call), OLD);
 
             await retriedAgo(call, '0');
@@ -314,6 +326,16 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
           await loadDump(call);
 
           assert.match(await attempt(call), OLD);
+        });
+
+        it('stops it in a new cluster that has given the table the same OID, but not after pg_upgrade', async () => {
+          await fail(call);
+          await move(call, 'cluster');
+          assert.match(await attempt(call), OLD);
+
+          await move(call, 'version');
+
+          assert.equal(await attempt(call), 'sent');
         });
 
         for (const time of ['61 minutes', '-61 minutes']) {
@@ -391,6 +413,34 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     await attempt(call);
 
     assert.equal(await minutesSinceAttempt(call), 0);
+  });
+
+  it('keeps a stored retry in the migration, unless the restore’s SQL step has run before it', async () => {
+    const calls = [await aRefund(), await aRefund()];
+    for (const call of calls) {
+      await failedAgo(call, '2 hours');
+      await retriedAgo(call, '1 minute', 'ops', true);
+    }
+    await query(
+      `update persistent_calls set last_attempt_at = '-infinity' where saga_id = $1`,
+      calls[1]!.sagaId,
+    );
+    const migration = new URL('../../migrations/orders/0037.do.restores.sql', import.meta.url);
+
+    await query(/^update persistent_calls c.*/ms.exec(await readFile(migration, 'utf8'))![0]);
+
+    assert.equal(await attempt(calls[0]!), 'sent');
+    assert.match(await attempt(calls[1]!), OLD);
+  });
+
+  it('can tell a dump without any privilege', async () => {
+    const role = `nobody_${process.pid}`;
+
+    const results = await database.pool.query(
+      `create role ${role}; grant usage on schema public to ${role}; set local role ${role}; select is_dump_of(home_of_calls())`,
+    );
+
+    assert.deepEqual([results].flat().at(-1)?.rows, [{ is_dump_of: false }]);
   });
 
   it('gets the time of a stored call from its saga in the migration', async () => {

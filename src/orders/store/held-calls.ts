@@ -95,12 +95,12 @@ export function createHeldCallStore(pool: pg.Pool, hasFeed: boolean) {
 const isRecent = (time: string): string =>
   `${time} between clock_timestamp() - interval '1 hour' and clock_timestamp() + interval '1 hour'`;
 
-/** Loading a dump gives the table another OID. A restore's SQL step sets the time to -infinity. */
+/** A restore's SQL step sets the time to -infinity. */
 const STATE_OF = `
   select ${holdOf('$1')} is not null as "isHeld",
     exists (
       select from persistent_calls
-      where saga_id = $1 and step = $2 and (last_attempt_in <> tableoid or not ${isRecent('last_attempt_at')})
+      where saga_id = $1 and step = $2 and (is_dump_of(last_attempt_in) or not ${isRecent('last_attempt_at')})
     ) as "isOld"`;
 
 /**
@@ -108,7 +108,7 @@ const STATE_OF = `
  * outage of the workers makes a call stuck afterwards.
  */
 const noteAttempt = (sagas: string, id: string, field: string): string => `
-  update persistent_calls set last_attempt_in = tableoid, last_attempt_at = (
+  update persistent_calls set last_attempt_in = home_of_calls(), last_attempt_at = (
     select clock_timestamp() from ${sagas} where ${id} = $1
       and ($3 or steps @> jsonb_build_array(jsonb_build_object('name', $2::text, '${field}', 'stuck')))
   ) where saga_id = $1 and step = $2`;
