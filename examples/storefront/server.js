@@ -121,13 +121,12 @@ async function webhook(body, headers) {
   return {};
 }
 
-/** The units that have not been returned, or none if the order is disputed or fully refunded. */
+/** The units that have not been returned, or none if the order is disputed, is fully refunded, or owes a failed refund. */
 function unitsToShip(order) {
-  const { amount, amountRefunded, amountPending = 0, failedRefunds = [], dispute } = order;
-  const amountOwed = failedRefunds.reduce((sum, refund) => sum + refund.amountOwed, 0);
-  const isRefunded = amountRefunded + amountPending + amountOwed >= amount;
+  const { amount, amountRefunded, amountPending = 0, failedRefunds, dispute } = order;
+  const isRefunded = amountRefunded + amountPending >= amount;
   const isDisputed = dispute && !['won', 'prevented', 'warning_closed'].includes(dispute.status);
-  return isRefunded || isDisputed ? [] : order.returnable;
+  return isRefunded || isDisputed || failedRefunds ? [] : order.returnable;
 }
 
 const ROUTES = {

@@ -122,6 +122,7 @@ describe('the manual’s recipe for pulling changes', () => {
       ['a refund whose rest is pending', [PAID, { amount_minor: 700 }], 0],
       ['a full refund that is stuck', [{ status: 'needs_attention', amount_minor: 1_000 }], 0],
       ['a full refund that has failed', [{ ...REJECTED, amount_minor: 1_000 }], 0],
+      ['a return whose refund has failed', [{ ...REJECTED, restock: true, items: books(1) }], 0],
     ] as const) {
       it(`ships ${quantity} after ${what}, from a row that it has queued before, and from a late event`, async () => {
         const orderId = await order();

@@ -116,6 +116,30 @@ describe('the console’s timeline', () => {
     ]);
   });
 
+  it('puts a charge that only its compensation has revealed before the refund', () => {
+    const payment = step('payment', {
+      state: 'unknown',
+      compensationState: 'done',
+      compensationEndedAt: at(5),
+    });
+    const movements = [
+      { at: at(5), kind: 'charge', amount: 1000 },
+      { at: at(5), kind: 'refund', amount: -1000, callKey: payment.compensationKey },
+    ] as const;
+
+    const titles = oldestFirst(
+      { ...order('cancelled', [payment]), currency: 'USD' },
+      [],
+      [],
+      movements,
+    );
+
+    assert.deepEqual(titles.slice(2, 4), [
+      'Charge of $10.00 made at the provider',
+      'Refund succeeded (compensation)',
+    ]);
+  });
+
   it('names the token that acted, and never shows a typed name in its place', () => {
     const cancelled = (by: object) =>
       timelineOf(

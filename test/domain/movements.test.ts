@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { totalOf } from '../../src/domain/account/money-facts.ts';
-import type { OrderFacts } from '../../src/domain/account/money-facts.ts';
 import type { Movement } from '../../src/domain/account/movement.ts';
 import { movementsOf } from '../../src/domain/account/movements.ts';
+import type { ChargedOrder } from '../../src/domain/account/movements.ts';
 import { amountsOfView, netOf } from '../../src/domain/account/provider-amounts.ts';
 import { rulesOutRefunds } from '../../src/domain/dispute.ts';
 import type { StepRecord } from '../../src/saga/model/index.ts';
@@ -82,6 +82,14 @@ describe('the movements of an order of $30', () => {
     ]);
   });
 
+  it('names no dispute if the one that has changed is not the one that the payment shows', () => {
+    const story = new Story('confirmed').dispute('needs_response', 1_000);
+
+    story.dispute('needs_response', 1_500, 'dp_2').dispute('needs_response', 500);
+
+    assert.equal(told(story).at(-1), 'dispute-returned 1000');
+  });
+
   it('keeps the date of a compensation when a later read shows its parts', () => {
     const story = new Story('needs_attention');
     story.isUnread = true;
@@ -130,10 +138,10 @@ describe('the movements of an order of $30', () => {
       [
         'a part that staff have captured',
         [authorized, step('capture', { state: 'unknown', endedAt: day(4) })],
-        ['4: 2000'],
-        { partialCapture: { amountCharged: 2_000, currency: 'USD' } },
+        ['3: 2000'],
+        { partialCapture: { amountCharged: 2_000, currency: 'USD' }, chargedAt: new Date(day(3)) },
       ],
-    ] satisfies [string, StepRecord[], string[], Partial<OrderFacts>?][]) {
+    ] satisfies [string, StepRecord[], string[], Partial<ChargedOrder>?][]) {
       it(`dates ${what}`, () => {
         const placed = { input: { amountMinor: 3_000 }, createdAt: new Date(day(2)) };
 

@@ -1,5 +1,6 @@
 import type { Movement } from '../../domain/account/index.ts';
 import { createMovementStore } from '../../orders/store/movements.ts';
+import { createOrderPeriods } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { limitsOf, required } from '../../platform/config.ts';
 import { commandPool } from '../../platform/postgres/pool.ts';
@@ -21,6 +22,12 @@ interface Row extends Movement {
   readonly order: OrderRow;
 }
 
+const NO_FEED =
+  'No worker has read the changes of the payment service. So the file lacks disputes, and refunds that were made or have failed at the provider. "audit" without --movements finds them.';
+
+const unreadable = ({ id }: OrderRow): string =>
+  `Staff have captured a part of ${id} at the provider, so the file may lack its refunds. Look them up there.`;
+
 /** `audit --movements`: writes the movements of a period. It reads only Postgres. */
 export async function exportMovements(
   { env, terminal, interrupted }: Context,
@@ -34,7 +41,8 @@ export async function exportMovements(
   const pool = commandPool('audit', required('DATABASE_URL', config.databaseUrl), {
     connectTimeoutMs: CALL_TIMEOUT_MS,
   });
-  const store = createMovementStore(pool, limitsOf(config));
+  const limits = limitsOf(config);
+  const store = createMovementStore(pool, limits);
   const totals = createMovementTotals(terminal, scope);
   let csv: CsvFile<Row> | undefined;
   let progress: NodeJS.Timeout | undefined;
@@ -43,6 +51,8 @@ export async function exportMovements(
     const count = await readFrom('Postgres', store.count(scope));
     csv = await openCsv('--movements', path, columnsIn(options.timeZone));
     note(`Exporting the movements ${scopeInWords(scope, options.timeZone)} …`);
+    const { cursor } = await readFrom('Postgres', createOrderPeriods(pool, limits).feedPosition());
+    if (cursor === null) note(NO_FEED);
     progress = setInterval(() => note(`${read} of ${count} orders read …`), PROGRESS_MS);
     const exporting = store.ofPeriod(scope, async (orders) => {
       if (interrupted.aborted) throw new CommandFailure(EXIT.interrupted, 'Ended by ctrl-c.');
@@ -51,6 +61,8 @@ export async function exportMovements(
       );
       for (const row of rows) totals.add(row, row.order.input.currency);
       await csv?.write(rows);
+      for (const { order, movements } of orders)
+        if (order.partialCapture && movements.length > 0) note(unreadable(order));
       read += orders.length;
     });
     await readFrom('Postgres', exporting);

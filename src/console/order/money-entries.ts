@@ -22,7 +22,8 @@ export function withMovements(
     const own = ofMovement(movement, facts);
     const index = all.findIndex(({ event }) => event !== undefined && event === eventOf(movement));
     const same = all[index];
-    if (same === undefined) all.push(own);
+    // A charge that only its compensation has revealed has that one's time, and must come first.
+    if (same === undefined) all.splice(movement.kind === 'charge' ? 1 : all.length, 0, own);
     else {
       all[index] = {
         ...own,

@@ -2,7 +2,7 @@
  * The dated movements of an order's money. Each is booked when the order first knew of it, so no later event changes it.
  * A refund that is pending in January and succeeds in February belongs to February.
  */
-import { amountDisputed } from '../dispute.ts';
+import { amountDisputed, rulesOutRefunds } from '../dispute.ts';
 import type { OrderDispute } from '../payment-contract.ts';
 import { amountCapturedOf, paymentStepOf, seenAtMs } from './money-facts.ts';
 import type { PaymentRecord } from './money-facts.ts';
@@ -19,9 +19,14 @@ export interface DisputeChange extends Pick<OrderDispute, 'id' | 'status' | 'amo
   readonly at: string;
 }
 
+export interface ChargedOrder extends DatedOrder {
+  /** When it first knew of its charge, if its steps may no longer say so. */
+  readonly chargedAt?: Date | undefined;
+}
+
 /** @returns oldest first. Those at the provider add up to what the provider has kept of the payment. */
 export function movementsOf(
-  order: DatedOrder,
+  order: ChargedOrder,
   refunds: readonly EndedRefund[],
   record: PaymentRecord | null,
   disputes: readonly DisputeChange[],
@@ -51,7 +56,7 @@ export function movementsOf(
 }
 
 /** A call without a response may have charged. The order learns that from a read, or from its compensation. */
-function chargeOf(order: DatedOrder, record: PaymentRecord | null): Booked | undefined {
+function chargeOf(order: ChargedOrder, record: PaymentRecord | null): Booked | undefined {
   const steps = order.steps ?? [];
   const payment = paymentStepOf(order);
   const call = steps.find(({ name }) => name === 'capture') ?? payment;
@@ -59,8 +64,9 @@ function chargeOf(order: DatedOrder, record: PaymentRecord | null): Booked | und
   const timeOf = (at: string | undefined): number => msOf(at) ?? order.createdAt.getTime();
   const atMs = earliest(
     seenAtMs(record, 'charge'),
-    isDone ? timeOf(call?.endedAt) : undefined,
-    order.partialCapture && timeOf(payment?.compensationStartedAt ?? call?.endedAt),
+    msOf(order.chargedAt) ?? (isDone ? timeOf(call?.endedAt) : undefined),
+    // Some stored partial captures have no time.
+    order.partialCapture && (order.chargedAt ?? order.createdAt).getTime(),
     wasRefunded(order) ? timeOf(payment?.compensationEndedAt) : undefined,
   );
   if (atMs === undefined) return undefined;
@@ -74,16 +80,23 @@ function chargeOf(order: DatedOrder, record: PaymentRecord | null): Booked | und
   };
 }
 
-/** A dispute takes $10, and a second one makes it $15. If the shop wins the second, $5 comes back under its ID. */
+/**
+ * A dispute takes $10, and a second one makes it $15. If the shop wins the second, $5 comes back under its ID. If it wins
+ * the first, the payment still shows the second, so the $10 come back without an ID.
+ */
 const disputeMovements = (changes: readonly DisputeChange[]): Booked[] =>
   changes.map((change, index) => {
     const before = changes[index - 1];
     const amount = amountDisputed(before) - amountDisputed(change);
     const isReturn = before !== undefined && amount > 0;
+    const mayBeAnother =
+      before?.id === change.id &&
+      [before, change].every(rulesOutRefunds) &&
+      changes.slice(0, index).some(({ id }) => id !== change.id);
     return {
       atMs: Date.parse(change.at),
       kind: isReturn ? 'dispute-returned' : 'dispute',
       amount,
-      providerId: (isReturn ? before : change).id,
+      ...(!mayBeAnother && { providerId: (isReturn ? before : change).id }),
     };
   });

@@ -10,7 +10,7 @@ import { refundSaga } from '../../workflows/refund-saga.ts';
 import { notedStepsOf } from '../steps.ts';
 import { isOpen } from './attention.ts';
 import type { PeriodFilter } from './order-periods.ts';
-import { orderColumns, refundsIn, selectOrder, toOrderRow } from './order-rows.ts';
+import { orderColumns, refundsIn, toOrderRow } from './order-rows.ts';
 import type { OrderRow } from './order-rows.ts';
 import { moneyStepOf, toOwnRefund } from './refund-rows.ts';
 import type { RefundRow } from './refund-rows.ts';
@@ -24,9 +24,10 @@ export interface OrderMovements {
 const PAGE_SIZE = 100;
 
 export function createMovementStore(pool: pg.Pool, limits: Limits) {
+  const select = `select ${orderColumns(limits)}, o.charged_at`;
   return {
     async ofOrder(tenant: string, orderId: string): Promise<readonly Movement[]> {
-      const sql = `${selectOrder(limits)} and o.tenant = $2`;
+      const sql = `${select} from orders o where o.order_id = $1 and o.tenant = $2`;
       const [row] = (await pool.query<Columns>(sql, [orderId, tenant])).rows;
       return row === undefined ? [] : movementsIn(row).movements;
     },
@@ -45,7 +46,7 @@ export function createMovementStore(pool: pg.Pool, limits: Limits) {
         const isInPeriod = ({ at }: Movement): boolean => from <= new Date(at) && new Date(at) < to;
         for (const [cursor, orders] of Object.entries({ changed: CHANGED, placed: PLACED })) {
           await tx.query(
-            `declare ${cursor} no scroll cursor for select ${orderColumns(limits)} ${orders} order by o.created_at, o.order_id`,
+            `declare ${cursor} no scroll cursor for ${select} ${orders} order by o.created_at, o.order_id`,
             [from, to, tenant],
           );
           for (let isFull = true; isFull;) {
@@ -66,8 +67,9 @@ export function createMovementStore(pool: pg.Pool, limits: Limits) {
 function movementsIn(row: Columns): OrderMovements {
   const order = toOrderRow(row);
   const payment = row['payment'] as { readonly dispute_changes: readonly DisputeChange[] } | null;
+  const chargedAt = (row['charged_at'] ?? undefined) as Date | undefined;
   const movements = movementsOf(
-    { ...order, steps: notedStepsOf(order) },
+    { ...order, steps: notedStepsOf(order), chargedAt },
     refundsIn(row).map(toEndedRefund),
     order.payment,
     payment?.dispute_changes ?? [],

@@ -184,6 +184,47 @@ describe('audit --movements', () => {
     assert.deepEqual((await exported(...FEBRUARY)).lines, ['refund -1000 ', 'charge 1000 ']);
   });
 
+  const charged = { name: 'payment', state: 'done', endedAt: '2020-01-30T00:00:00.000Z' };
+  const reopen = (fields: string, value: unknown) =>
+    database.pool.query(`update orders set status = 'processing', decision = null, ${fields}`, [
+      JSON.stringify(value),
+    ]);
+
+  for (const [column, value] of Object.entries({
+    steps: [charged],
+    step_notes: { payment: charged },
+  })) {
+    it(`keeps the date of a charge in ${column} when a reset runs the step again`, async () => {
+      await place('2020-01-29T00:00:00Z');
+      await reopen(`${column} = $1`, value);
+      const closed = await exported(...JANUARY);
+
+      for (const again of [{ state: 'running' }, { endedAt: '2020-02-02T00:00:00.000Z' }]) {
+        await reopen('step_notes = null, steps = $1', [{ ...charged, ...again }]);
+
+        assert.deepEqual((await exported(...JANUARY)).rows, closed.rows);
+      }
+      assert.deepEqual([closed.lines, (await exported(...FEBRUARY)).lines], [['charge 1000 '], []]);
+    });
+  }
+
+  it('dates a partial capture by its discovery, and says what the file may lack', async () => {
+    const orderId = await place('2020-01-29T00:00:00Z');
+    await reopen(`plan = '{payment,capture}', steps = $1`, [
+      charged,
+      { name: 'capture', state: 'pending' },
+    ]);
+
+    await database.pool.query('update orders set captured_minor = 600');
+
+    const { lines, err } = await exported(...UNTIL_TODAY);
+    assert.deepEqual([(await exported(...JANUARY)).lines, lines], [[], ['charge 600 ']]);
+    assert.match(err, new RegExp(`a part of ${orderId}.*may lack its refunds`));
+    assert.match(err, /the file lacks disputes/);
+    await database.pool.query(`update payment_feed set cursor = '1'`);
+    assert.doesNotMatch((await exported(...JANUARY)).err, /lack/);
+  });
+
   it('writes each order of a tenant once, across pages', async () => {
     await place('2020-01-05T00:00:00Z', 1_000, { tenant: 'acme', gapMs: 0 });
     await place('2020-01-06T00:00:00Z');

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { totalOf } from '../../../src/domain/account/index.ts';
 import type { Debt } from '../../../src/domain/account/index.ts';
-import type { RefundDocument } from '../../../src/orders/documents.ts';
+import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.ts';
 import { assertMovementsAddUp } from '../../support/movements.ts';
 import { loseRows } from '../../support/records.ts';
 import { resetToStart } from '../../support/reset.ts';
@@ -55,10 +56,10 @@ describe('the account of an order of $45', () => {
     until(async () =>
       (await stack.payment.calls(order.orderId)).some(({ status }) => status === null),
     );
-  const announced = (type: string) =>
+  const announced = (type: string, orderId = order.orderId) =>
     receiver.received
       .map(({ body }) => JSON.parse(body) as Event)
-      .filter((event) => event.type === type && event.data['orderId'] === order.orderId)
+      .filter((event) => event.type === type && event.data['orderId'] === orderId)
       .map(({ data }) => data);
   const redact = () => stack.send(`/orders/${order.orderId}/redact`, { body: {} });
   const workflowOf = async ({ refundId }: Refund): Promise<string> => {
@@ -530,5 +531,33 @@ describe('the account of an order of $45', () => {
 
   describe('after all of these', () => {
     it('has movements that add up to the audit’s net', () => assertMovementsAddUp(stack, begunAt));
+
+    it('has announced each refund that needs a credit note, and those add up to what is refunded', async () => {
+      const queued = `select from webhook_deliveries where status = 'pending' and endpoint_id = $1`;
+      const values = [endpoint.split('/').at(-1)];
+      await until(async () => (await stack.ordersPool.query(queued, values)).rowCount === 0);
+      const { json } = await stack.get(`/orders?status=confirmed&limit=100&createdFrom=${begunAt}`);
+      for (const { orderId, amount, amountRefunded, debts = [] } of json[
+        'orders'
+      ] as OrderDocument[]) {
+        const { refunds } = (await stack.get(`/orders/${orderId}/refunds`)).json as {
+          refunds: RefundDocument[];
+        };
+        // A dashboard refund that may yet pay an open one is announced once that has ended.
+        if (refunds.some(({ status }) => status === 'pending')) continue;
+        const notes = refunds.filter(({ status }) => status === 'succeeded');
+
+        const disputed = debts
+          .flatMap(({ state, paidBy }) => (state === 'closed' ? paidBy : []))
+          .filter(({ kind }) => kind === 'dispute');
+        // `amountRefunded` stops at the amount, even if the customer is overpaid.
+        assert.equal(Math.min(amount, totalOf(notes) - totalOf(disputed)), amountRefunded, orderId);
+        const ids = announced('refund.succeeded', orderId).map((data) => data['refundId']);
+        assert.deepEqual(
+          notes.filter(({ refundId }) => !ids.includes(refundId)),
+          [],
+        );
+      }
+    });
   });
 });
