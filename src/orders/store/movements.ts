@@ -37,18 +37,16 @@ export function createMovementStore(pool: pg.Pool, limits: Limits) {
       return (await pool.query<{ count: number }>(COUNT, [from, to, tenant])).rows[0]?.count ?? 0;
     },
 
-    /** Passes on the orders a page at a time, oldest first, each with its movements of the period. */
+    /** Passes on the orders a page at a time, each with its movements of the period. */
     ofPeriod: (
       { from, to, tenant }: PeriodFilter,
       onPage: (orders: readonly OrderMovements[]) => Promise<void>,
     ): Promise<void> =>
       inTransaction(pool, async (tx) => {
         const isInPeriod = ({ at }: Movement): boolean => from <= new Date(at) && new Date(at) < to;
-        for (const [cursor, orders] of Object.entries({ changed: CHANGED, placed: PLACED })) {
-          await tx.query(
-            `declare ${cursor} no scroll cursor for ${select} ${orders} order by o.created_at, o.order_id`,
-            [from, to, tenant],
-          );
+        for (const [cursor, orders] of Object.entries(CURSORS)) {
+          const declare = `declare ${cursor} no scroll cursor for ${select} ${orders}`;
+          await tx.query(declare, [from, to, tenant]);
           for (let isFull = true; isFull;) {
             const { rows } = await tx.query<Columns>(`fetch ${PAGE_SIZE} from ${cursor}`);
             await onPage(
@@ -105,5 +103,11 @@ const CHANGED = `
     union select r.order_id from order_refunds r where ${isOpen('r')}
   ) as changed, lateral (select * from orders o where o.order_id = changed.order_id offset 0) o
   where ${OF_TENANT} and o.created_at < ${SINCE} and o.created_at < $2`;
+
+/** Neither sorts whole rows, which would make the first page as slow as all others together. */
+const CURSORS = {
+  earlier: `${CHANGED} order by changed.order_id`,
+  placed: `${PLACED} order by o.created_at, o.order_id`,
+};
 
 const COUNT = `select ((select count(*) ${CHANGED}) + (select count(*) ${PLACED}))::int as count`;
