@@ -56,6 +56,9 @@ export async function stageOrders(
     const order = await place(scenario.isAuthorization ? holds : system, body);
     const { orderId, sagaId } = order;
     pinned.push(...faults.map((fault) => ({ ...fault, orderId })));
+    // A refund may begin long after its order is staged. The first match wins, so a later order's fault cannot hit it.
+    if (status === 'compensating')
+      pinned.push({ operation: 'refund', fault: 'delay-after', delayMs: 0, orderId });
     await setFaults(system, pinned);
     for (const [index, fault] of faults.entries()) {
       await until(() => hasReached(system, orderId, fault));
