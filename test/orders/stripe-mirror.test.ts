@@ -350,9 +350,14 @@ describe('an order whose money changes at Stripe', () => {
       const id = await stuckOrder();
 
       const { json } = await resolve(`${id}/undo`, 'payment');
-      assert.match(String(json['warning']), /Pay nothing: the provider's refund is pending/);
+      // The stuck call keeps asking for its refund, so an attempt may be in flight.
+      assert.match(
+        String(json['warning']),
+        /Pay nothing: the provider's refund is pending|Wait: a call may be in flight/,
+      );
 
       await untilOrder(id, ({ status }) => status === 'cancelled');
+      assert.deepEqual((await read(id)).debts?.[0]?.next, { do: 'wait', because: 'pending' });
       stripe.account.settleRefund(lastRefundOf(id), 'succeeded');
       await untilOrder(id, ({ amountRefunded }) => amountRefunded === 4_500);
     });
