@@ -9,7 +9,7 @@ import type { AppProcess, Restart } from '../src/launcher/launch-options.ts';
 import { launch } from '../src/launcher/launcher.ts';
 import type { Program } from '../src/launcher/process/server-process.ts';
 import { stopOnSignal } from '../src/launcher/process/stop-on-signal.ts';
-import { processEnvironment } from '../src/platform/config.ts';
+import { processEnvironment } from '../src/platform/config/config.ts';
 import { reasonOf } from '../src/util/reason-of.ts';
 import { buildProduct } from './build-product.ts';
 import { buildFailure, runOnEdits } from './watch.ts';

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startChild } from '../../src/launcher/process/child.ts';
 import type { Child } from '../../src/launcher/process/child.ts';
 import { cacheFolder, findTemporalCli } from '../../src/launcher/temporal/cli.ts';
-import { processEnvironment } from '../../src/platform/config.ts';
+import { processEnvironment } from '../../src/platform/config/config.ts';
 import type { Services } from '../services.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');

@@ -6,7 +6,7 @@
  * cannot pass for another.
  */
 import { hostname } from 'node:os';
-import { configOfProcess, processEnvironment } from '../../dist/platform/config.js';
+import { configOfProcess, processEnvironment } from '../../dist/platform/config/config.js';
 import { connectTemporal, temporalConfig } from '../../dist/platform/temporal/connect.js';
 import { withinTimeLimit } from '../../dist/saga/internal/temporal.js';
 

@@ -5,7 +5,7 @@ import { subjectsOf } from '../pacing/limit-scope.ts';
 import { callAtPace } from '../pacing/paced-call.ts';
 import type { PacedService } from '../pacing/paced-call.ts';
 import type { PacedCall } from '../pacing/streaks.ts';
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import { callService } from '../platform/downstream/client.ts';
 import { flawOfValue } from '../platform/downstream/details.ts';
 import type { FlawOf } from '../platform/downstream/details.ts';

@@ -1,5 +1,5 @@
 import type { PacingOptions } from '../pacing/throttle.ts';
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import type { shopStepActivities } from './checks-and-steps.ts';
 import { inventoryActivities } from './inventory.ts';
 import { paymentActivities } from './payment.ts';

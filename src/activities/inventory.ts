@@ -1,6 +1,6 @@
 import { FAILURES } from '../domain/failures.ts';
 import type { Order } from '../domain/order.ts';
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import type { StepAttempt } from '../saga/model/index.ts';
 import { postCompensation, postStep } from './downstream.ts';
 import type { Keyed } from './downstream.ts';

@@ -1,6 +1,6 @@
 import { FAILURES } from '../domain/failures.ts';
 import type { Order } from '../domain/order.ts';
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import type { FlawOf } from '../platform/downstream/details.ts';
 import type { StepAttempt } from '../saga/model/index.ts';
 import { postCompensation, postStep } from './downstream.ts';

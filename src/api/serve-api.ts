@@ -1,9 +1,9 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { createClientStore } from '../platform/client-store.ts';
-import { ConfigError, processEnvironment, required } from '../platform/config.ts';
-import type { Config } from '../platform/config.ts';
+import { createClientStore } from '../platform/tokens/client-store.ts';
+import { ConfigError, processEnvironment, required } from '../platform/config/config.ts';
+import type { Config } from '../platform/config/config.ts';
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.ts';
 import type { MetricsSource } from '../platform/metrics/route.ts';
 import { connectionName } from '../platform/postgres/older-processes.ts';

@@ -1,5 +1,5 @@
 /** Process: the API. */
-import { runProcess } from '../platform/run-process.ts';
+import { runProcess } from '../platform/process/run-process.ts';
 import { serveApi } from './serve-api.ts';
 
 await runProcess('api', serveApi);

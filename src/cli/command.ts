@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { ConfigError, parseConfig } from '../platform/config.ts';
-import type { Config, Environment, Names } from '../platform/config.ts';
+import { ConfigError, parseConfig } from '../platform/config/config.ts';
+import type { Config, Environment, Names } from '../platform/config/config.ts';
 import { idempotencyKey, integer } from './arguments.ts';
 import { CommandFailure, EXIT } from './exit-codes.ts';
 import type { ExitCode } from './exit-codes.ts';

@@ -1,8 +1,8 @@
-import { isFromFile, parseConfig } from '../platform/config.ts';
-import type { Config, Credential, Environment, Names } from '../platform/config.ts';
-import { fileFormOf, isSecret } from '../platform/secret-files.ts';
+import { isFromFile, parseConfig } from '../platform/config/config.ts';
+import type { Config, Credential, Environment, Names } from '../platform/config/config.ts';
+import { fileFormOf, isSecret } from '../platform/config/secret-files.ts';
 import { childEnvironment } from '../launcher/environment.ts';
-import { readVariables } from '../platform/variables.ts';
+import { readVariables } from '../platform/config/variables.ts';
 import { findStack } from '../launcher/stack-file.ts';
 import { usageError } from './exit-codes.ts';
 import { USES } from './used-settings.ts';

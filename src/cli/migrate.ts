@@ -1,5 +1,5 @@
-import { ConfigError } from '../platform/config.ts';
-import type { Config, Environment } from '../platform/config.ts';
+import { ConfigError } from '../platform/config/config.ts';
+import type { Config, Environment } from '../platform/config/config.ts';
 import { migrate as migrateDatabase } from '../platform/postgres/migrate.ts';
 import { currentUrl } from '../platform/postgres/url-files.ts';
 import { urlWarnings } from '../platform/postgres/url.ts';

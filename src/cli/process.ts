@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { outputStats } from '../platform/standard-output.ts';
-import { processEnvironment } from '../platform/config.ts';
-import type { Environment } from '../platform/config.ts';
-import { allowSlowHandshakes } from '../platform/handshake.ts';
+import { outputStats } from '../platform/process/standard-output.ts';
+import { processEnvironment } from '../platform/config/config.ts';
+import type { Environment } from '../platform/config/config.ts';
+import { allowSlowHandshakes } from '../platform/process/handshake.ts';
 import { EXIT } from './exit-codes.ts';
 import { runCommandLine } from './run.ts';
 import type { Streams } from './terminal.ts';

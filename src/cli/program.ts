@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { VERSION } from '../platform/version.ts';
+import { VERSION } from '../platform/process/version.ts';
 import { ALL_STEPS } from '../workflows/order-saga.ts';
 import { collectItems, collectMetadata, minorUnits } from './arguments.ts';
 import { operatorOption, withJson, withKey } from './command.ts';

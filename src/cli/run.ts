@@ -1,6 +1,6 @@
 import { CommanderError } from 'commander';
 import type { Command } from 'commander';
-import { ConfigError } from '../platform/config.ts';
+import { ConfigError } from '../platform/config/config.ts';
 import type { Context, Run } from './command.ts';
 import { CommandFailure, EXIT, usageError } from './exit-codes.ts';
 import type { ExitCode } from './exit-codes.ts';

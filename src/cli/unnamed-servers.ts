@@ -1,5 +1,5 @@
 // Separate from deployment.ts, so that the commands that only call the API do not load the Temporal SDK.
-import { ConfigError } from '../platform/config.ts';
+import { ConfigError } from '../platform/config/config.ts';
 import { temporalConfig } from '../platform/temporal/connect.ts';
 import { ignoredStackAdvice, isSet } from './deployment.ts';
 import type { Deployment } from './deployment.ts';

@@ -1,4 +1,4 @@
-import type { Config } from '../platform/config.ts';
+import type { Config } from '../platform/config/config.ts';
 import { isLoopback } from '../platform/http/local-host.ts';
 import type { StackSettings } from './environment.ts';
 import { acceptsConnections } from './ports.ts';

@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
-import { parseConfig, required } from '../platform/config.ts';
-import type { Config, Environment } from '../platform/config.ts';
-import { DEMO_OPERATOR, DEMO_TENANT, getsDemoTokens } from '../platform/demo-tokens.ts';
+import { parseConfig, required } from '../platform/config/config.ts';
+import type { Config, Environment } from '../platform/config/config.ts';
+import { DEMO_OPERATOR, DEMO_TENANT, getsDemoTokens } from '../platform/config/demo-tokens.ts';
 import { isLoopback } from '../platform/http/local-host.ts';
-import { PAYMENT_CAPABILITIES, requireNamedProvider } from '../platform/payment-config.ts';
-import { isLiveKey } from '../platform/stripe-keys.ts';
+import { PAYMENT_CAPABILITIES, requireNamedProvider } from '../platform/config/payment-config.ts';
+import { isLiveKey } from '../platform/config/stripe-keys.ts';
 import { SETTINGS } from '../platform/settings/index.ts';
 import { INVENTORY_CAPABILITIES, PROXY_ADDRESSES } from '../platform/settings/services.ts';
 import { ALL_SERVERS } from '../platform/settings/setting.ts';
-import { switchOf } from '../platform/variables.ts';
-import { mintToken } from '../platform/tokens.ts';
+import { switchOf } from '../platform/config/variables.ts';
+import { mintToken } from '../platform/tokens/tokens.ts';
 
 /** Defaults of the embedded stack, which is for trials on one machine. */
 const DEFAULTS = {

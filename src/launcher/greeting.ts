@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { isFromFile } from '../platform/config.ts';
+import { isFromFile } from '../platform/config/config.ts';
 import { urlWarnings } from '../platform/postgres/url.ts';
 import { shellWord } from '../util/shell-word.ts';
 import type { StackSettings } from './environment.ts';

@@ -1,4 +1,4 @@
-import type { Environment } from '../platform/config.ts';
+import type { Environment } from '../platform/config/config.ts';
 import type { Program } from './process/server-process.ts';
 import type { ProcessName } from './stack-file.ts';
 

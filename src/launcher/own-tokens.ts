@@ -1,9 +1,9 @@
 /** The random tokens of a stack that gets no demo tokens. They stay in its data folder, so a restart keeps them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseConfig } from '../platform/config.ts';
-import { DEMO_OPERATOR, DEMO_TENANT } from '../platform/demo-tokens.ts';
-import { mintToken } from '../platform/tokens.ts';
+import { parseConfig } from '../platform/config/config.ts';
+import { DEMO_OPERATOR, DEMO_TENANT } from '../platform/config/demo-tokens.ts';
+import { mintToken } from '../platform/tokens/tokens.ts';
 import type { StackSettings } from './environment.ts';
 import { exists } from './exists.ts';
 import { writeSecret } from './secret-file.ts';

@@ -1,4 +1,4 @@
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import { readCharge } from '../platform/downstream/charges.ts';
 import type { ChargeStatus } from '../platform/downstream/charges.ts';
 import type { SagaRef } from '../saga/model/index.ts';

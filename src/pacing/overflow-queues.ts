@@ -9,7 +9,7 @@ import type {
   LogMetadata,
   WorkerOptions,
 } from '@temporalio/worker';
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import type { Limit, PacedService } from './paced-call.ts';
 import { createThrottle } from './throttle.ts';
 import type { PacingOptions, Throttle } from './throttle.ts';

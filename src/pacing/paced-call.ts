@@ -19,7 +19,7 @@ import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { AT_LIMIT } from '../domain/failing-calls.ts';
 import { FAILURES } from '../domain/failures.ts';
-import type { Service } from '../platform/config.ts';
+import type { Service } from '../platform/config/config.ts';
 import { isDefiniteError, summaryOf } from '../platform/downstream/meaning.ts';
 import type { ServiceResponse } from '../platform/downstream/response.ts';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.ts';

@@ -1,13 +1,13 @@
 import type { FastifyBaseLogger } from 'fastify';
-import type { Config } from '../platform/config.ts';
+import type { Config } from '../platform/config/config.ts';
 import { callService } from '../platform/downstream/client.ts';
 import type { Service } from '../platform/downstream/service.ts';
-import { HANDSHAKE_TIMEOUT_MS } from '../platform/handshake.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../platform/process/handshake.ts';
 import type { HttpApp } from '../platform/http/app.ts';
 import { isLoopback } from '../platform/http/local-host.ts';
 import { serve } from '../platform/http/serve.ts';
 import { createPool } from '../platform/postgres/pool.ts';
-import { runProcess } from '../platform/run-process.ts';
+import { runProcess } from '../platform/process/run-process.ts';
 import type { ServiceDeps } from './service-app.ts';
 
 /** A call holds a connection for a few milliseconds, so this allows thousands of calls per second. */

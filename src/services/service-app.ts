@@ -15,7 +15,7 @@ import { addStartupRoute } from '../platform/http/startup-route.ts';
 import { addMetricsRoute } from '../platform/metrics/route.ts';
 import type { DatabaseName } from '../platform/postgres/migrate.ts';
 import { checkDatabase, createStartupCheck } from '../platform/postgres/startup.ts';
-import { COMPOSE_INVENTORY_TOKEN } from '../platform/tokens.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../platform/tokens/tokens.ts';
 import { within } from '../util/within.ts';
 import { createCallLog } from './call-log.ts';
 import { createFaults, FaultList } from './faults.ts';

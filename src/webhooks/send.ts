@@ -4,7 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { finished } from 'node:stream';
-import { VERSION } from '../platform/version.ts';
+import { VERSION } from '../platform/process/version.ts';
 import { maskCredentials } from './credentials.ts';
 import { signedHeaders } from './signature.ts';
 import type { Message } from './signature.ts';

@@ -6,7 +6,7 @@ import { sendProblem } from '../platform/http/problem.ts';
 import { serve, SHUTDOWN_DELAY_MS } from '../platform/http/serve.ts';
 import { addStartupRoute } from '../platform/http/startup-route.ts';
 import { addMetricsRoute } from '../platform/metrics/route.ts';
-import { runProcess } from '../platform/run-process.ts';
+import { runProcess } from '../platform/process/run-process.ts';
 import { createOrderWorker } from './worker.ts';
 import type { OrderWorker } from './worker.ts';
 

@@ -8,7 +8,7 @@ import type { Refunds } from '../orders/bind-refunds.ts';
 import { healedOrders } from '../orders/metrics.ts';
 import type { CommitCheck } from '../orders/mirror/commit-check.ts';
 import type { OverflowQueues } from '../pacing/overflow-queues.ts';
-import type { Config } from '../platform/config.ts';
+import type { Config } from '../platform/config/config.ts';
 import { isDatabaseUnavailable } from '../platform/postgres/pool.ts';
 import { currentTracing } from '../platform/tracing/tracing.ts';
 import type { StepExecution } from '../saga/model/index.ts';

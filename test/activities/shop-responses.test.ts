@@ -5,7 +5,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { shopStepActivities } from '../../src/activities/checks-and-steps.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { startServer } from '../support/local-server.ts';
 import type { LocalServer } from '../support/local-server.ts';
 import { anOrder } from '../support/orders.ts';

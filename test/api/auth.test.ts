@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { createAuthentication } from '../../src/api/hooks/auth.ts';
 import type { RateLimits } from '../../src/api/hooks/rate-limits.ts';
 import type { StoredTokens } from '../../src/api/hooks/stored-tokens.ts';
-import { ConfigError } from '../../src/platform/config.ts';
+import { ConfigError } from '../../src/platform/config/config.ts';
 import { createHttpApp } from '../../src/platform/http/app.ts';
 
 describe('authentication', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClientStore } from '../../src/platform/client-store.ts';
-import type { Client, ClientStore } from '../../src/platform/client-store.ts';
-import { digestOfToken, mintToken } from '../../src/platform/tokens.ts';
+import { createClientStore } from '../../src/platform/tokens/client-store.ts';
+import type { Client, ClientStore } from '../../src/platform/tokens/client-store.ts';
+import { digestOfToken, mintToken } from '../../src/platform/tokens/tokens.ts';
 import { until } from '../support/until.ts';
 import { startApi } from './stack.ts';
 import type { ApiResponse, ApiStack } from './stack.ts';

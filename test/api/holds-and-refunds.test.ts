@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { loseRecord, loseRows } from '../support/records.ts';
 import { until } from '../support/until.ts';
 import { A_BODY, REFUND_AMOUNTS, startApi } from './stack.ts';

@@ -7,7 +7,7 @@ import type { OpenAPIV3_1 } from 'openapi-types';
 import type { TcpProxy } from '../support/tcp-proxy.ts';
 import { ALL_PROBLEMS } from '../../src/api/problems.ts';
 import { OUTCOME_PROBLEMS } from '../../src/orders/responses.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { STEP_NAMES } from '../../src/workflows/order-saga.ts';
 import { isAddedProblem } from '../support/added-steps.ts';
 import { openPool } from '../support/postgres.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createDefaultsCheck } from '../../src/api/orders/order-defaults.ts';
-import { parseConfig } from '../../src/platform/config.ts';
-import type { Environment } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
+import type { Environment } from '../../src/platform/config/config.ts';
 import { startServer } from '../support/local-server.ts';
 import type { LocalServer } from '../support/local-server.ts';
 import { openPool } from '../support/postgres.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import Stripe from 'stripe';
 import type { OrderDocument } from '../../src/orders/documents.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { DEADLINE_ERROR } from '../../src/saga/common/index.ts';
 import { builtInSteps } from '../support/added-steps.ts';
 import { eventsOf } from '../support/order-runs.ts';

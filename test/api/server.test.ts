@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { freePort } from '../../src/platform/http/free-port.ts';
-import { createClientStore } from '../../src/platform/client-store.ts';
+import { createClientStore } from '../../src/platform/tokens/client-store.ts';
 import { built } from '../support/build.ts';
 import { createDatabase } from '../support/postgres.ts';
 import type { TestDatabase } from '../support/postgres.ts';

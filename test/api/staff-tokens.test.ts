@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { FastifyInstance, InjectOptions, RouteOptions } from 'fastify';
 import { policyOf } from '../../src/api/hooks/route-policy.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { startServer } from '../support/local-server.ts';
 import type { LocalServer } from '../support/local-server.ts';
 import { until } from '../support/until.ts';

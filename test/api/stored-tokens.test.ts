@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createStoredTokens } from '../../src/api/hooks/stored-tokens.ts';
-import type { Client } from '../../src/platform/client-store.ts';
+import type { Client } from '../../src/platform/tokens/client-store.ts';
 
 const ACME: Client = { kind: 'tenant', name: 'acme' };
 

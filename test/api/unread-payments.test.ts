@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import Stripe from 'stripe';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { startServer } from '../support/local-server.ts';
 import type { LocalServer } from '../support/local-server.ts';
 import { insertOrder } from '../webhooks/support.ts';

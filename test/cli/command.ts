@@ -1,4 +1,4 @@
-import type { Environment } from '../../src/platform/config.ts';
+import type { Environment } from '../../src/platform/config/config.ts';
 
 /** A command's output and exit code. */
 export interface CommandResult {

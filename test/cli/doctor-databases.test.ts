@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { callChecks } from '../../src/cli/doctor/call-checks.ts';
 import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { onDatabases } from '../support/doctor.ts';
 import { createDatabase } from '../support/postgres.ts';
 import type { TestDatabase } from '../support/postgres.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ledgerChecks } from '../../src/cli/doctor/ledger-checks.ts';
 import { readProvider } from '../../src/cli/doctor/payment-checks.ts';
 import { responseOf } from '../../src/orders/responses.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { CONFIRMED, pendingSteps } from '../../src/saga/common/index.ts';
 import { orderSaga } from '../../src/workflows/order-saga.ts';
 import { onDatabases } from '../support/doctor.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { freePort } from '../../src/platform/http/free-port.ts';
-import { createClientStore } from '../../src/platform/client-store.ts';
+import { createClientStore } from '../../src/platform/tokens/client-store.ts';
 import { findDeployment } from '../../src/cli/deployment.ts';
 import { callForJson } from '../../src/cli/service-json.ts';
 import { countsInWords } from '../../src/cli/evidence/counts.ts';
 import type { Counts } from '../../src/cli/evidence/counts.ts';
-import { digestOfToken, mintToken } from '../../src/platform/tokens.ts';
+import { digestOfToken, mintToken } from '../../src/platform/tokens/tokens.ts';
 import { heal } from '../support/heal.ts';
 import { stackOf } from '../support/launched-stack.ts';
 import { startServer } from '../support/local-server.ts';

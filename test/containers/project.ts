@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import packageJson from '../../package.json' with { type: 'json' };
 import { atExit, temporaryFolder } from '../support/cleanup.ts';
 import { freePort } from '../../src/platform/http/free-port.ts';
-import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens/tokens.ts';
 import { copyCheckout } from '../support/packages.ts';
 import { execute, runProcess } from '../support/process.ts';
 import type { Finished } from '../support/process.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, rm } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
 import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { onDatabases } from '../support/doctor.ts';
 import { temporaryFolder } from '../support/cleanup.ts';
 import { ended } from '../support/money.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { servicesToStart } from '../../src/launcher/bundled-services.ts';
 import { joiningEnvironment, stackSettings } from '../../src/launcher/environment.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { freePort } from '../../src/platform/http/free-port.ts';
 import { temporaryFolder } from '../support/cleanup.ts';
 

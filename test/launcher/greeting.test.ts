@@ -5,7 +5,7 @@ import { temporaryFolder } from '../support/cleanup.ts';
 import { stackSettings } from '../../src/launcher/environment.ts';
 import { greeting } from '../../src/launcher/greeting.ts';
 import { unreadEnvFileWarning } from '../../src/launcher/unread-env-file.ts';
-import { loadSecretFiles } from '../../src/platform/config.ts';
+import { loadSecretFiles } from '../../src/platform/config/config.ts';
 
 describe('the greeting of npm start', () => {
   const shown = (env: Record<string, string>): string => {

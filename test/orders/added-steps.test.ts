@@ -4,7 +4,7 @@ import { shopStepActivities } from '../../src/activities/checks-and-steps.ts';
 import { postStep } from '../../src/activities/downstream.ts';
 import { responseOf } from '../../src/orders/responses.ts';
 import { detailsOf, shownDetailsOf } from '../../src/orders/steps.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { cancelledOutcome, pending } from '../../src/saga/model/index.ts';
 import { startServer } from '../support/local-server.ts';
 import { anOrder } from '../support/orders.ts';

@@ -11,7 +11,7 @@ import { withPayment } from '../../src/orders/store/order-rows.ts';
 import type { OrderRow } from '../../src/orders/store/order-rows.ts';
 import { createRefundStore } from '../../src/orders/store/refunds.ts';
 import type { RefundStore } from '../../src/orders/store/refunds.ts';
-import { createLogger } from '../../src/platform/logger.ts';
+import { createLogger } from '../../src/platform/process/logger.ts';
 import { digestOf } from '../../src/saga/internal/index.ts';
 import type { Queryable } from '../../src/util/queryable.ts';
 import { startServer } from '../support/local-server.ts';

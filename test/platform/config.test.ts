@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { ConfigError, parseConfig, serviceOf } from '../../src/platform/config.ts';
-import type { Environment } from '../../src/platform/config.ts';
+import { ConfigError, parseConfig, serviceOf } from '../../src/platform/config/config.ts';
+import type { Environment } from '../../src/platform/config/config.ts';
 import { temporalConfig } from '../../src/platform/temporal/connect.ts';
 
 describe('the environment', () => {

@@ -15,7 +15,7 @@ import * as undici from 'undici';
 import { ask } from '../../src/cli/orders/shop.ts';
 import type { Api } from '../../src/cli/orders/shop.ts';
 import { OrderSaga } from '../../src/client/index.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { callService } from '../../src/platform/downstream/client.ts';
 import { createStripeClient } from '../../src/services/payment/stripe/client.ts';
 import { ROOT } from '../support/build.ts';

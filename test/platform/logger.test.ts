@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { built } from '../support/build.ts';
 
-const LOGGER = join(import.meta.dirname, '../../dist/platform/logger.js');
+const LOGGER = join(import.meta.dirname, '../../dist/platform/process/logger.js');
 
 /** Like every process, this one logs events, and logs an uncaught error as fatal. */
 const PROGRAM = `

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryFolder } from '../support/cleanup.ts';
-import { parseConfig, serviceOf } from '../../src/platform/config.ts';
-import { isSecret } from '../../src/platform/secret-files.ts';
+import { parseConfig, serviceOf } from '../../src/platform/config/config.ts';
+import { isSecret } from '../../src/platform/config/secret-files.ts';
 import { SETTINGS, usedByProcess } from '../../src/platform/settings/index.ts';
 import { temporalConfig } from '../../src/platform/temporal/connect.ts';
 

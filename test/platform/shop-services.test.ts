@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryFolder } from '../support/cleanup.ts';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { SHOP_FIELD_FLAWS } from '../../src/platform/downstream/details.ts';
 
 describe('ORDER_CHECKS and ORDER_STEPS', () => {

@@ -8,7 +8,7 @@ import { built, ROOT } from '../support/build.ts';
 const program = (end: string, begin: string) => `
   const { createHttpApp } = await import('./dist/platform/http/app.js');
   const { serve } = await import('./dist/platform/http/serve.js');
-  const { createLogger } = await import('./dist/platform/logger.js');
+  const { createLogger } = await import('./dist/platform/process/logger.js');
   const logger = createLogger('api', 'info');
   const app = createHttpApp(logger, () => undefined);
   await serve(app, { host: '127.0.0.1', port: 0, portVariable: 'PORT', close: async () => undefined });

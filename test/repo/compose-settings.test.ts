@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import packageJson from '../../package.json' with { type: 'json' };
-import { parseConfig } from '../../src/platform/config.ts';
-import { requireNamedProvider } from '../../src/platform/payment-config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
+import { requireNamedProvider } from '../../src/platform/config/payment-config.ts';
 import { SETTINGS } from '../../src/platform/settings/index.ts';
 import { ALL_SERVERS } from '../../src/platform/settings/setting.ts';
-import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens/tokens.ts';
 import { ROOT } from '../support/build.ts';
 
 interface Service {

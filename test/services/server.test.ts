@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { freePort } from '../../src/platform/http/free-port.ts';
-import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../../src/platform/tokens/tokens.ts';
 import { built } from '../support/build.ts';
 import { createDatabase } from '../support/postgres.ts';
 import type { TestDatabase } from '../support/postgres.ts';

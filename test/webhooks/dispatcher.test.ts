@@ -3,7 +3,7 @@ import { Client, Connection } from '@temporalio/client';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { freePort } from '../../src/platform/http/free-port.ts';
-import { createLogger } from '../../src/platform/logger.ts';
+import { createLogger } from '../../src/platform/process/logger.ts';
 import { callsToEnd } from '../../src/saga/internal/temporal.ts';
 import { createWebhookActivities } from '../../src/webhooks/activities.ts';
 import type { Sender } from '../../src/webhooks/attempt.ts';

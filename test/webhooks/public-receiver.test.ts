@@ -6,7 +6,7 @@ import type { Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Client } from '@temporalio/client';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { createDeliveries } from '../../src/webhooks/deliveries.ts';
 import { createEndpoints, EVENT_TYPES } from '../../src/webhooks/endpoints.ts';
 import { createWebhookWorker } from '../../src/webhooks/worker.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
-import { createLogger } from '../../src/platform/logger.ts';
+import { createLogger } from '../../src/platform/process/logger.ts';
 import { createEndpoints } from '../../src/webhooks/endpoints.ts';
 import { renderBody } from '../../src/webhooks/event-body.ts';
 import { queryOf } from '../../src/webhooks/queue.ts';

@@ -4,7 +4,7 @@ import { Client, Connection } from '@temporalio/client';
 import type { DataConverter, PayloadCodec } from '@temporalio/common';
 import type { WorkerOptions } from '@temporalio/worker';
 import { NativeConnection, Worker } from '@temporalio/worker';
-import { parseConfig } from '../../src/platform/config.ts';
+import { parseConfig } from '../../src/platform/config/config.ts';
 import { dataConverterOf } from '../../src/platform/temporal/encryption.ts';
 import { registerSearchAttributes } from '../../src/platform/temporal/search-attributes.ts';
 import { expectBug } from '../support/bugs.ts';

@@ -1,14 +1,14 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { TokenLimits } from '../../platform/client-store.ts';
-import { ConfigError } from '../../platform/config.ts';
-import type { Credential } from '../../platform/config.ts';
+import type { TokenLimits } from '../../platform/tokens/client-store.ts';
+import { ConfigError } from '../../platform/config/config.ts';
+import type { Credential } from '../../platform/config/config.ts';
 import { unauthorized } from '../../platform/http/bearer-token.ts';
 import { isFromOutside } from '../../platform/http/local-host.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
 import { rawValues } from '../../platform/http/well-formed.ts';
-import { DEMO_TOKENS } from '../../platform/demo-tokens.ts';
+import { DEMO_TOKENS } from '../../platform/config/demo-tokens.ts';
 import type { RateLimits } from './rate-limits.ts';
 import type { StoredTokens } from './stored-tokens.ts';
 

@@ -1,7 +1,7 @@
 /** Makes the URLs in responses work behind a proxy that strips a path prefix. */
 import { BlockList, isIPv6 } from 'node:net';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 
 /** Where a request's client sees the API. Both fields are empty if that is the root of the host that it asked. */

@@ -1,4 +1,4 @@
-import type { Client, ClientStore } from '../../platform/client-store.ts';
+import type { Client, ClientStore } from '../../platform/tokens/client-store.ts';
 
 /** A revoked token may work for this long. Without the cache, every request would query Postgres. */
 const CACHE_MS = 2_000;

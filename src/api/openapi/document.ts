@@ -2,7 +2,7 @@ import swagger from '@fastify/swagger';
 import type { OpenAPIV3_1 } from 'openapi-types';
 import { Type } from 'typebox';
 import type { HttpApp } from '../../platform/http/app.ts';
-import { VERSION } from '../../platform/version.ts';
+import { VERSION } from '../../platform/process/version.ts';
 import type { RouteContext } from '../routes/context.ts';
 import { component, componentSchemas } from './components.ts';
 import { LOCATION_PATTERN, REFUND_LOCATION_PATTERN } from './headers.ts';

@@ -2,10 +2,10 @@
 import swaggerUi from '@fastify/swagger-ui';
 import type { FastifyRequest } from 'fastify';
 import type { OpenAPIV3_1 } from 'openapi-types';
-import type { Config, Credential } from '../../platform/config.ts';
+import type { Config, Credential } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { isFromOutside } from '../../platform/http/local-host.ts';
-import { DEMO_TOKENS } from '../../platform/demo-tokens.ts';
+import { DEMO_TOKENS } from '../../platform/config/demo-tokens.ts';
 
 export const DOCS = '/docs';
 

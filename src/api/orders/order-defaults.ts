@@ -1,5 +1,5 @@
 /** Decides whether an order may leave out the fields that have defaults. */
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import { isDemo, ReadFailed } from '../../platform/downstream/charges.ts';
 import { remembered } from '../../util/remembered.ts';
 

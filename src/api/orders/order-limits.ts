@@ -1,5 +1,5 @@
 /** The rules for a new order that depend on the deployment, and so are not in the schema. */
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import type { PlaceOrderBody } from '../schemas/place-order.ts';
 import type { HasDefaults } from './order-defaults.ts';
 

@@ -1,5 +1,5 @@
 import { Type } from 'typebox';
-import type { Service } from '../../platform/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import { callService } from '../../platform/downstream/client.ts';
 import type { ServiceCall } from '../../platform/downstream/client.ts';
 import { unavailable } from '../../platform/http/app.ts';

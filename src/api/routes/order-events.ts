@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import { createOrderChanges } from '../../orders/store/order-changes.ts';
-import { limitsOf } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
 import { unavailable } from '../../platform/http/app.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { component } from '../openapi/components.ts';

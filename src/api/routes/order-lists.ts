@@ -2,7 +2,7 @@ import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.ts';
 import { createOrderLists } from '../../orders/store/order-lists.ts';
-import { limitsOf } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';

@@ -1,7 +1,7 @@
 import { Type } from 'typebox';
 import { MovementSchema } from '../../orders/account-schemas.ts';
 import { createMovementStore } from '../../orders/store/movements.ts';
-import { limitsOf } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { component } from '../openapi/components.ts';
 import { jsonResponse } from '../openapi/responses.ts';

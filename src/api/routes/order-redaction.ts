@@ -1,7 +1,7 @@
 import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.ts';
 import { createRedaction } from '../../orders/store/redaction.ts';
-import { limitsOf } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.ts';
 import { Problem } from '../../platform/http/problem.ts';

@@ -1,5 +1,5 @@
 import type { FastifyRequest } from 'fastify';
-import { limitsOf } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { allowEmptyBody, emptyArrayAsNoBody } from '../../platform/http/no-body.ts';
 import { parseMoment } from '../../util/moment.ts';

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { PeriodFilter } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
-import { limitsOf, required } from '../../platform/config.ts';
+import { limitsOf, required } from '../../platform/config/config.ts';
 import { commandPool } from '../../platform/postgres/pool.ts';
 import type { Context } from '../command.ts';
 import { findDeployment } from '../deployment.ts';

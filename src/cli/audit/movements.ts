@@ -2,7 +2,7 @@ import type { Movement } from '../../domain/account/index.ts';
 import { createMovementStore } from '../../orders/store/movements.ts';
 import { createOrderPeriods } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
-import { limitsOf, required } from '../../platform/config.ts';
+import { limitsOf, required } from '../../platform/config/config.ts';
 import { commandPool } from '../../platform/postgres/pool.ts';
 import type { Context } from '../command.ts';
 import { findDeployment } from '../deployment.ts';

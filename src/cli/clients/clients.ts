@@ -1,10 +1,10 @@
 import type pg from 'pg';
 import { findStack } from '../../launcher/stack-file.ts';
-import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/client-store.ts';
-import type { Client, ClientToken } from '../../platform/client-store.ts';
-import type { Config } from '../../platform/config.ts';
+import { createClientStore, TOKEN_ID_DIGITS } from '../../platform/tokens/client-store.ts';
+import type { Client, ClientToken } from '../../platform/tokens/client-store.ts';
+import type { Config } from '../../platform/config/config.ts';
 import { commandPool, isDatabaseUnavailable, isNotMigrated } from '../../platform/postgres/pool.ts';
-import { digestOfToken, mintToken } from '../../platform/tokens.ts';
+import { digestOfToken, mintToken } from '../../platform/tokens/tokens.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { standaloneConfig } from '../command.ts';
 import type { Context } from '../command.ts';

@@ -1,6 +1,6 @@
 import { Argument, InvalidArgumentError, Option } from 'commander';
 import type { Command } from 'commander';
-import type { Client } from '../../platform/client-store.ts';
+import type { Client } from '../../platform/tokens/client-store.ts';
 import { integer } from '../arguments.ts';
 import type { Run } from '../command.ts';
 import type { ClientsRequest } from './clients.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { outcomeOf } from '../../platform/downstream/meaning.ts';
 import type { Body, ServiceResponse } from '../../platform/downstream/response.ts';
-import type { PaymentCapability } from '../../platform/payment-config.ts';
+import type { PaymentCapability } from '../../platform/config/payment-config.ts';
 import { changeChecks } from './change-checks.ts';
 import { assertReused, assertVoided, CONCURRENCY, COMPENSATE_AFTER_MS } from './checks.ts';
 import type { Contract } from './contract.ts';

@@ -5,7 +5,7 @@ import type { Static, TSchema } from 'typebox';
 import { Value } from 'typebox/value';
 import { ChangesSchema, MoneySchema } from '../../domain/payment-contract.ts';
 import { paymentViewOf } from '../../platform/downstream/charges.ts';
-import type { PaymentCapability } from '../../platform/payment-config.ts';
+import type { PaymentCapability } from '../../platform/config/payment-config.ts';
 import { assertFields, assertOutcome } from './payment-calls.ts';
 import type { Calls } from './payment-calls.ts';
 import { checksOn, textOf } from './run-checks.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import type { Body } from '../../platform/downstream/response.ts';
 import { readService } from '../../platform/downstream/service.ts';
 import type { Service } from '../../platform/downstream/service.ts';
@@ -8,8 +8,8 @@ import {
   PAYMENT_CAPABILITIES,
   readCapabilities,
 } from '../../platform/settings/services.ts';
-import { ConfigError, readVariables } from '../../platform/variables.ts';
-import type { Environment, Variables } from '../../platform/variables.ts';
+import { ConfigError, readVariables } from '../../platform/config/variables.ts';
+import type { Environment, Variables } from '../../platform/config/variables.ts';
 import { usageError } from '../exit-codes.ts';
 import { CONTRACTS, isShopService, reservationsOf, shopContract } from './contract.ts';
 import type { Contract, ShopService } from './contract.ts';

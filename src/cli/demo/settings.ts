@@ -1,4 +1,4 @@
-import type { Environment } from '../../platform/config.ts';
+import type { Environment } from '../../platform/config/config.ts';
 import { isSet } from '../deployment.ts';
 
 /** The scenarios need a separate worker process to kill, and short timeouts. The environment overrides these. */

@@ -7,7 +7,7 @@ import { launch } from '../../launcher/launcher.ts';
 import { freeStackPorts } from '../../launcher/ports.ts';
 import { readStack } from '../../launcher/stack-file.ts';
 import type { ProcessName } from '../../launcher/stack-file.ts';
-import type { Environment } from '../../platform/config.ts';
+import type { Environment } from '../../platform/config/config.ts';
 import { findDeployment, isSet } from '../deployment.ts';
 import type { Deployment } from '../deployment.ts';
 import { demoSettings, mayMoveMoney } from './settings.ts';

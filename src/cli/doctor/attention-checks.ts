@@ -1,5 +1,5 @@
 import type { AttentionCount } from '../../orders/store/orders.ts';
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import { check, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
 import type { Databases } from './databases.ts';

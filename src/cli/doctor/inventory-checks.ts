@@ -1,4 +1,4 @@
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import type { Service } from '../../platform/downstream/service.ts';
 import { INVENTORY_PROBLEMS } from '../../services/inventory/problems.ts';
 import { get } from './api-checks.ts';

@@ -2,8 +2,8 @@
 import { detailsOf } from '../../orders/steps.ts';
 import { createOrderLists } from '../../orders/store/order-lists.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
-import { limitsOf } from '../../platform/config.ts';
-import type { Config, Service } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
+import type { Config, Service } from '../../platform/config/config.ts';
 import type { Body } from '../../platform/downstream/response.ts';
 import { readLedger } from '../evidence/evidence.ts';
 import type { BundledStep } from '../evidence/evidence.ts';

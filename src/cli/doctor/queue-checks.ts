@@ -4,7 +4,7 @@ import { defaultPayloadConverter } from '@temporalio/common';
 import type pg from 'pg';
 import { ORDER_ID_ATTRIBUTE } from '../../domain/order.ts';
 import { withOpenWork } from '../../orders/store/open-work.ts';
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import { isRecent, pollersOf } from '../../platform/temporal/pollers.ts';
 import { withinTimeLimit } from '../../saga/internal/temporal.ts';
 import { shellWord } from '../../util/shell-word.ts';

@@ -1,7 +1,7 @@
 /** Checks `ORDER_CHECKS` and `ORDER_STEPS`. A deployment that does not use them gets no line. */
 import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.ts';
 import type { ShopStepKind } from '../../domain/added-steps.ts';
-import type { Config, Service } from '../../platform/config.ts';
+import type { Config, Service } from '../../platform/config/config.ts';
 import { callService } from '../../platform/downstream/client.ts';
 import { activeNames, byPlannedName } from '../../platform/downstream/shop-services.ts';
 import { TIMEOUT_MS } from './api-checks.ts';

@@ -1,6 +1,6 @@
 import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, ScheduleExecutionResult } from '@temporalio/client';
-import type { Config } from '../../platform/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import {
   isRecent,
   noneIsCurrent,

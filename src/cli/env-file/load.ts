@@ -1,7 +1,7 @@
 import tls from 'node:tls';
-import { processEnvironment, setIfUnset } from '../../platform/config.ts';
-import { fileFormOf } from '../../platform/secret-files.ts';
-import { readSmallFile, TOO_LARGE } from '../../platform/small-files.ts';
+import { processEnvironment, setIfUnset } from '../../platform/config/config.ts';
+import { fileFormOf } from '../../platform/config/secret-files.ts';
+import { readSmallFile, TOO_LARGE } from '../../platform/config/small-files.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { holdsSecret, isOurs } from './names.ts';
 import { parseEnvFile } from './parse.ts';

@@ -1,4 +1,4 @@
-import { fileFormOf, isSecret } from '../../platform/secret-files.ts';
+import { fileFormOf, isSecret } from '../../platform/config/secret-files.ts';
 import { SETTINGS } from '../../platform/settings/index.ts';
 
 /** Libraries read these. */

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { loadSecretFiles } from '../../platform/config.ts';
+import { loadSecretFiles } from '../../platform/config/config.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { loadEnvFile } from './load.ts';
 

@@ -1,4 +1,4 @@
-import type { Service } from '../../platform/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import { paymentViewOf } from '../../platform/downstream/charges.ts';
 import type { Body } from '../../platform/downstream/response.ts';
 import { reasonOf } from '../../util/reason-of.ts';

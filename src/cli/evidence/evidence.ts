@@ -6,7 +6,7 @@ import type { PaymentView } from '../../domain/payment-contract.ts';
 import type { RecordEvidence } from '../../orders/store/order-evidence.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
-import type { Service } from '../../platform/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import { withinTimeLimit } from '../../saga/internal/temporal.ts';
 import { CALL_TIMEOUT_MS, callForJson } from '../service-json.ts';
 

@@ -1,5 +1,5 @@
-import { parseConfig } from '../../platform/config.ts';
-import type { Service } from '../../platform/config.ts';
+import { parseConfig } from '../../platform/config/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import { callService } from '../../platform/downstream/client.ts';
 import type { ServiceCall } from '../../platform/downstream/client.ts';
 import type { Body } from '../../platform/downstream/response.ts';

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises';
-import { parseConfig } from '../../platform/config.ts';
-import { isTestKey } from '../../platform/stripe-keys.ts';
+import { parseConfig } from '../../platform/config/config.ts';
+import { isTestKey } from '../../platform/config/stripe-keys.ts';
 import { InvalidRequest } from '../../services/payment/adapter/provider-errors.ts';
 import { createStripeClient } from '../../services/payment/stripe/client.ts';
 import { createStripeProvider } from '../../services/payment/stripe/provider.ts';

@@ -1,7 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { limitsOf } from '../../platform/config.ts';
-import type { Config } from '../../platform/config.ts';
+import { limitsOf } from '../../platform/config/config.ts';
+import type { Config } from '../../platform/config/config.ts';
 import type { Orders } from '../bind-orders.ts';
 import type { Refunds } from '../bind-refunds.ts';
 import { createHeldCallStore } from '../store/held-calls.ts';

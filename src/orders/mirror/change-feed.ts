@@ -1,7 +1,7 @@
 /** Reads the payments that the payment service lists as changed, so that a lost notification is only a delay. */
 import type { FastifyBaseLogger } from 'fastify';
 import { isOrderId } from '../../domain/order-id.ts';
-import type { Service } from '../../platform/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import { readChanges } from '../../platform/downstream/charges.ts';
 import type { Leases } from '../../saga/internal/index.ts';
 import { keepDoing } from '../../util/keep-doing.ts';

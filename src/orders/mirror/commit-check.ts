@@ -8,7 +8,7 @@ import {
   withView,
 } from '../../domain/account/index.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
-import type { Service } from '../../platform/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';
 import type { Orders } from '../bind-orders.ts';
 import { readPayment } from '../read-payment.ts';

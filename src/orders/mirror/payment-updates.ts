@@ -2,7 +2,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import { followsOwnCall, paymentStepOf, termsOf } from '../../domain/account/index.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
 import type { NextAction } from '../../domain/payment.ts';
-import type { Service } from '../../platform/config.ts';
+import type { Service } from '../../platform/config/config.ts';
 import {
   isLastingFailure,
   isPermanentFailure,

@@ -14,7 +14,7 @@ import type { Attention } from '../../domain/attention.ts';
 import { withoutUnits } from '../../domain/items.ts';
 import type { Order, OrderItem } from '../../domain/order.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
-import { amountColumns, amountOf } from '../../platform/amount-columns.ts';
+import { amountColumns, amountOf } from '../../platform/postgres/amount-columns.ts';
 import type { Limits } from '../../saga/model/index.ts';
 import { columnsOf, toSagaRow } from '../../saga/internal/index.ts';
 import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.ts';

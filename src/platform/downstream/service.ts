@@ -1,8 +1,8 @@
 /** The address and credentials of a downstream service. */
 import { unescape } from 'node:querystring';
-import { COMPOSE_INVENTORY_TOKEN } from '../tokens.ts';
-import { ENCODE_PASSWORD, HTTP } from '../variables.ts';
-import type { Variables } from '../variables.ts';
+import { COMPOSE_INVENTORY_TOKEN } from '../tokens/tokens.ts';
+import { ENCODE_PASSWORD, HTTP } from '../config/variables.ts';
+import type { Variables } from '../config/variables.ts';
 
 /** The standard proxy variables. An empty string means unset. */
 export interface OutboundProxy {

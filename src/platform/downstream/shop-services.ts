@@ -1,8 +1,8 @@
 /** The lists `ORDER_CHECKS` and `ORDER_STEPS`. */
 import { plannedNameOf, SHOP_STEP_KINDS } from '../../domain/added-steps.ts';
 import type { ShopStepKind } from '../../domain/added-steps.ts';
-import { ENCODE_PASSWORD, hintFor } from '../variables.ts';
-import type { Variables } from '../variables.ts';
+import { ENCODE_PASSWORD, hintFor } from '../config/variables.ts';
+import type { Variables } from '../config/variables.ts';
 import { toService } from './service.ts';
 import type { Service } from './service.ts';
 

@@ -1,5 +1,5 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { exitAfterOutput } from '../standard-output.ts';
+import { exitAfterOutput } from '../process/standard-output.ts';
 import { stopTracing } from '../tracing/start.ts';
 import type { HttpApp } from './app.ts';
 

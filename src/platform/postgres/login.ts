@@ -1,5 +1,5 @@
 /** The user and the password of a database URL, which may be before its host or in its query. */
-import { POSTGRES } from '../variables.ts';
+import { POSTGRES } from '../config/variables.ts';
 
 /** The scheme, the login with its `@`, the host with the path, and the query. */
 const PARTS = /^([^/]*\/\/)([^/?#]*@)?([^?#]*)(?:\?([^#]*))?/;

@@ -3,7 +3,7 @@
  * could pay a refund that an operator has resolved, so none may be running.
  */
 import type { Queryable } from '../../util/queryable.ts';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../process/version.ts';
 
 const REQUIRED_LEVEL = 5;
 

@@ -1,7 +1,7 @@
 import type { EventLoopUtilization } from 'node:perf_hooks';
 import pg from 'pg';
 import { isTransientPgError, Overloaded } from '../../saga/postgres/index.ts';
-import { HANDSHAKE_TIMEOUT_MS } from '../handshake.ts';
+import { HANDSHAKE_TIMEOUT_MS } from '../process/handshake.ts';
 import { PooledClient, STATEMENT_TIMEOUT_MS } from './pooled-client.ts';
 import { currentUrl } from './url-files.ts';
 import type { UrlVariable } from './url-files.ts';

@@ -1,8 +1,8 @@
 /** Follows the user and the password in the `_FILE` of a database URL, so that a rotation needs no restart. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { fileFormOf, readSecretFile } from '../secret-files.ts';
-import type { Found } from '../secret-files.ts';
+import { fileFormOf, readSecretFile } from '../config/secret-files.ts';
+import type { Found } from '../config/secret-files.ts';
 import { isSameServer, isWholeUrl, withLoginOf } from './login.ts';
 
 export type UrlVariable = 'DATABASE_URL' | 'PAYMENT_DATABASE_URL' | 'INVENTORY_DATABASE_URL';

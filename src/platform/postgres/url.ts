@@ -1,5 +1,5 @@
 /** The parameters of a database URL that other tools understand, and `pg` does not. */
-import type { Config } from '../config.ts';
+import type { Config } from '../config/config.ts';
 import { DATABASES } from '../settings/servers.ts';
 
 const SYSTEM_ROOTS = /(?<=[?&]sslrootcert=)system(?=&|$)/;

@@ -1,5 +1,5 @@
 /** Settings for the API's clients, the command line, and the processing of orders. */
-import { UNSET_IN_COMPOSE } from '../demo-tokens.ts';
+import { UNSET_IN_COMPOSE } from '../config/demo-tokens.ts';
 import { DEFAULT_STEP_WAIT_SECONDS } from '../../domain/added-steps.ts';
 import { DEFAULT_MAX_AMOUNT, LARGEST_AMOUNT } from '../../domain/limits.ts';
 import { STEP_EXECUTIONS } from '../../saga/model/index.ts';

@@ -1,5 +1,5 @@
 /** Settings for where the processes listen, and where Postgres and Temporal are. */
-import { HTTP, POSTGRES } from '../variables.ts';
+import { HTTP, POSTGRES } from '../config/variables.ts';
 import {
   addresses,
   ALL_SERVERS,

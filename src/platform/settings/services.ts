@@ -2,8 +2,8 @@
 import { SHOP_SETTINGS } from '../../domain/added-steps.ts';
 import { readProxy } from '../downstream/service.ts';
 import { readShopServices } from '../downstream/shop-services.ts';
-import { HTTP } from '../variables.ts';
-import type { Variables } from '../variables.ts';
+import { HTTP } from '../config/variables.ts';
+import type { Variables } from '../config/variables.ts';
 import {
   API_AND_WORKER,
   integer,

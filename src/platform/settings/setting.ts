@@ -1,6 +1,6 @@
 /** The form of a row in the table of settings, and the readers that rows choose from. */
-import { HTTP } from '../variables.ts';
-import type { Credential, Variables } from '../variables.ts';
+import { HTTP } from '../config/variables.ts';
+import type { Credential, Variables } from '../config/variables.ts';
 
 /** The long-running processes of a deployment. Compose has a container of each name. */
 export const ALL_SERVERS = ['api', 'worker', 'payment', 'inventory'] as const;

@@ -1,5 +1,5 @@
 /** Settings for logs, metrics and traces. */
-import { HTTP } from '../variables.ts';
+import { HTTP } from '../config/variables.ts';
 import {
   ALL_SERVERS,
   mapped,

@@ -4,11 +4,11 @@ import type { DataConverter } from '@temporalio/common';
 import { loadClientConnectConfig } from '@temporalio/envconfig';
 import type { ClientConnectConfig } from '@temporalio/envconfig';
 import { callsToEnd } from '../../saga/internal/temporal.ts';
-import type { Environment } from '../config.ts';
+import type { Environment } from '../config/config.ts';
 import { ORDERS } from '../settings/orders.ts';
 import { TEMPORAL, TEMPORAL_SWITCHES } from '../settings/servers.ts';
 import { currentTracing } from '../tracing/tracing.ts';
-import { readVariables } from '../variables.ts';
+import { readVariables } from '../config/variables.ts';
 import { dataConverterOf } from './encryption.ts';
 
 /** The reconnect backoff. gRPC's default grows to two minutes, which would delay recovery after an outage. */

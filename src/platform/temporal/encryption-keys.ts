@@ -1,4 +1,4 @@
-import type { Variables } from '../variables.ts';
+import type { Variables } from '../config/variables.ts';
 
 const KEY_BYTES = 32;
 

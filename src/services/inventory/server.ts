@@ -1,5 +1,5 @@
 /** Process: the inventory service. */
-import { required } from '../../platform/config.ts';
+import { required } from '../../platform/config/config.ts';
 import { isLoopback } from '../../platform/http/local-host.ts';
 import { runService } from '../run-service.ts';
 import { buildInventoryApp } from './app.ts';

@@ -1,5 +1,5 @@
 /** Process: the payment service. */
-import { configOfProcess, required } from '../../platform/config.ts';
+import { configOfProcess, required } from '../../platform/config/config.ts';
 import { runService } from '../run-service.ts';
 import { buildPaymentApp } from './app.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { createClientStore } from '../../../src/platform/client-store.ts';
-import type { ClientStore } from '../../../src/platform/client-store.ts';
-import { digestOfToken } from '../../../src/platform/tokens.ts';
+import { createClientStore } from '../../../src/platform/tokens/client-store.ts';
+import type { ClientStore } from '../../../src/platform/tokens/client-store.ts';
+import { digestOfToken } from '../../../src/platform/tokens/tokens.ts';
 import { createDatabase, lockWaiters } from '../../support/postgres.ts';
 import type { TestDatabase } from '../../support/postgres.ts';
 import { until } from '../../support/until.ts';

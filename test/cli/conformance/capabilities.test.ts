@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { parseConfig } from '../../../src/platform/config.ts';
-import { PAYMENT_CAPABILITIES } from '../../../src/platform/payment-config.ts';
+import { parseConfig } from '../../../src/platform/config/config.ts';
+import { PAYMENT_CAPABILITIES } from '../../../src/platform/config/payment-config.ts';
 import { createDemoLedger } from '../../../src/services/payment/demo/ledger.ts';
 import type { ChargeDetails, Payments } from '../../../src/services/payment/payments.ts';
 import { createPaymentApp } from '../../../src/services/payment/routes.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Command, Option } from 'commander';
-import type { Environment } from '../../../src/platform/config.ts';
+import type { Environment } from '../../../src/platform/config/config.ts';
 import { commandFacts, lostFacts, variableFacts } from './facts.ts';
 import { compareBreaks, releasedOpenApi } from './last-release.ts';
 import { openApiBreaks } from './openapi-breaks.ts';

@@ -7,7 +7,7 @@ import pg from 'pg';
 import { onDatabases } from '../../support/doctor.ts';
 import { temporaryFolder } from '../../support/cleanup.ts';
 import { postgresChecks } from '../../../src/cli/doctor/postgres-checks.ts';
-import { parseConfig } from '../../../src/platform/config.ts';
+import { parseConfig } from '../../../src/platform/config/config.ts';
 import { DATABASES, migrate } from '../../../src/platform/postgres/migrate.ts';
 import type { DatabaseName } from '../../../src/platform/postgres/migrate.ts';
 import { giveMissingRights } from '../../../src/platform/postgres/table-rights.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseConfig } from '../../../src/platform/config.ts';
+import { parseConfig } from '../../../src/platform/config/config.ts';
 import { urlWarnings } from '../../../src/platform/postgres/url.ts';
 
 const warningsOf = (query: string, variable = 'DATABASE_URL') =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { parseConfig, processEnvironment } from '../../../src/platform/config.ts';
+import { parseConfig, processEnvironment } from '../../../src/platform/config/config.ts';
 import { connectTemporal } from '../../../src/platform/temporal/connect.ts';
 import type { Temporal } from '../../../src/platform/temporal/connect.ts';
 import {

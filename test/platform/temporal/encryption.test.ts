@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { defaultPayloadConverter } from '@temporalio/common';
-import { parseConfig } from '../../../src/platform/config.ts';
+import { parseConfig } from '../../../src/platform/config/config.ts';
 import { encryptionCodec } from '../../../src/platform/temporal/encryption.ts';
 
 const keyOf = (byte: number) => Buffer.alloc(32, byte).toString('base64');

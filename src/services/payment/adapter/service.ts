@@ -1,5 +1,5 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { required } from '../../../platform/config.ts';
+import { required } from '../../../platform/config/config.ts';
 import { runService } from '../../run-service.ts';
 import { buildAdapterApp } from './app.ts';
 import type { Provider } from './provider.ts';

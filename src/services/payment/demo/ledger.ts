@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type pg from 'pg';
-import { amountColumns } from '../../../platform/amount-columns.ts';
+import { amountColumns } from '../../../platform/postgres/amount-columns.ts';
 import { Problem } from '../../../platform/http/problem.ts';
 import { inTransaction } from '../../../saga/postgres/index.ts';
 import { KEY_REUSED } from '../../compensate.ts';

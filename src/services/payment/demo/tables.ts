@@ -1,6 +1,6 @@
 /** The demo ledger's writes. migrations/payment describes the tables. */
 import type pg from 'pg';
-import { amountColumns } from '../../../platform/amount-columns.ts';
+import { amountColumns } from '../../../platform/postgres/amount-columns.ts';
 import { Problem } from '../../../platform/http/problem.ts';
 import { participant } from '../../../saga/participant/index.ts';
 import { prepared } from '../../../saga/internal/index.ts';

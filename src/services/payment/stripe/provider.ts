@@ -1,8 +1,8 @@
 /** The adapter's provider for Stripe, with PaymentIntents. */
 import { createHash } from 'node:crypto';
 import type Stripe from 'stripe';
-import type { Config } from '../../../platform/config.ts';
-import { isLiveKey } from '../../../platform/stripe-keys.ts';
+import type { Config } from '../../../platform/config/config.ts';
+import { isLiveKey } from '../../../platform/config/stripe-keys.ts';
 import type { ProviderTraits } from '../adapter/context.ts';
 import { KeySpent, Rejected } from '../adapter/provider.ts';
 import type { NewPayment, Provider, ProviderPayment, ProviderRefund } from '../adapter/provider.ts';

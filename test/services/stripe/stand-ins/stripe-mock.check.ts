@@ -1,7 +1,7 @@
 /** stripe-mock checks each request against Stripe's OpenAPI description, and returns fixed objects. */
 import assert from 'node:assert/strict';
-import { parseConfig } from '../../../../src/platform/config.ts';
-import type { Config } from '../../../../src/platform/config.ts';
+import { parseConfig } from '../../../../src/platform/config/config.ts';
+import type { Config } from '../../../../src/platform/config/config.ts';
 import type { NewPayment, Provider } from '../../../../src/services/payment/adapter/provider.ts';
 import { createStripeClient } from '../../../../src/services/payment/stripe/client.ts';
 import { createStripeProvider } from '../../../../src/services/payment/stripe/provider.ts';

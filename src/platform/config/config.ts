@@ -1,11 +1,11 @@
-import type { Limits } from '../saga/model/index.ts';
-import { readService } from './downstream/service.ts';
-import type { Service } from './downstream/service.ts';
+import type { Limits } from '../../saga/model/index.ts';
+import { readService } from '../downstream/service.ts';
+import type { Service } from '../downstream/service.ts';
 import { oversizedLibraryFiles } from './library-files.ts';
-import { followInheritedFiles, followUrlFile } from './postgres/url-files.ts';
+import { followInheritedFiles, followUrlFile } from '../postgres/url-files.ts';
 import { readConfig } from './read-config.ts';
 import { fileFormOf, readSecretFile } from './secret-files.ts';
-import { SETTINGS, usedByProcess } from './settings/index.ts';
+import { SETTINGS, usedByProcess } from '../settings/index.ts';
 import { ConfigError, readVariables } from './variables.ts';
 import type { Credential, Environment, Names } from './variables.ts';
 

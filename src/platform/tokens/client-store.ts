@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { inTransaction } from '../saga/postgres/index.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
 
 /** What an operator's token may not do. A full token has neither field. */
 export interface TokenLimits {

@@ -1,12 +1,12 @@
 import { DEMO_TOKENS } from './demo-tokens.ts';
-import { PAYMENT_CAPABILITIES, PAYMENTS } from './settings/services.ts';
-import { readSection } from './settings/setting.ts';
+import { PAYMENT_CAPABILITIES, PAYMENTS } from '../settings/services.ts';
+import { readSection } from '../settings/setting.ts';
 import { isLiveKey } from './stripe-keys.ts';
 import { ConfigError } from './variables.ts';
 import type { Credential, Variables } from './variables.ts';
 
-export { PAYMENT_CAPABILITIES } from './settings/services.ts';
-export type { PaymentCapability } from './settings/services.ts';
+export { PAYMENT_CAPABILITIES } from '../settings/services.ts';
+export type { PaymentCapability } from '../settings/services.ts';
 
 export type PaymentConfig = Readonly<ReturnType<typeof readPaymentConfig>>;
 

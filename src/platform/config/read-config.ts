@@ -6,11 +6,11 @@ import {
   getsDemoTokens,
   UNSET_IN_COMPOSE,
 } from './demo-tokens.ts';
-import { toService } from './downstream/service.ts';
-import type { Service } from './downstream/service.ts';
-import type { ShopService } from './downstream/shop-services.ts';
+import { toService } from '../downstream/service.ts';
+import type { Service } from '../downstream/service.ts';
+import type { ShopService } from '../downstream/shop-services.ts';
 import { readPaymentConfig } from './payment-config.ts';
-import { CLIENTS, COMMAND_LINE, ORDERS } from './settings/orders.ts';
+import { CLIENTS, COMMAND_LINE, ORDERS } from '../settings/orders.ts';
 import {
   DATABASES,
   LAUNCHER,
@@ -18,10 +18,10 @@ import {
   REVERSE_PROXY,
   TEMPORAL,
   TEMPORAL_SWITCHES,
-} from './settings/servers.ts';
-import { DOWNSTREAM, SHOP_STEPS } from './settings/services.ts';
-import { readSection } from './settings/setting.ts';
-import { LOGS_AND_METRICS, TRACES } from './settings/telemetry.ts';
+} from '../settings/servers.ts';
+import { DOWNSTREAM, SHOP_STEPS } from '../settings/services.ts';
+import { readSection } from '../settings/setting.ts';
+import { LOGS_AND_METRICS, TRACES } from '../settings/telemetry.ts';
 import type { Variables } from './variables.ts';
 
 /** Temporal Cloud allows 500 actions per second by default. Retries in an outage must leave room for the rest. */

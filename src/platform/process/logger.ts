@@ -1,7 +1,7 @@
 import { pino, stdSerializers } from 'pino';
 import type { DestinationStream, Logger } from 'pino';
 import { standardOutput } from './standard-output.ts';
-import { traceIds } from './tracing/tracing.ts';
+import { traceIds } from '../tracing/tracing.ts';
 
 /**
  * Writes one JSON line per event, by default to standard output. Tokens, idempotency keys and bodies are redacted in

@@ -1,12 +1,12 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { reasonOf } from '../util/reason-of.ts';
-import { configOfProcess } from './config.ts';
-import type { Config } from './config.ts';
+import { reasonOf } from '../../util/reason-of.ts';
+import { configOfProcess } from '../config/config.ts';
+import type { Config } from '../config/config.ts';
 import { allowSlowHandshakes } from './handshake.ts';
 import { createLogger } from './logger.ts';
-import { requireNamedProvider } from './payment-config.ts';
-import { urlWarnings } from './postgres/url.ts';
-import { startTracing } from './tracing/start.ts';
+import { requireNamedProvider } from '../config/payment-config.ts';
+import { urlWarnings } from '../postgres/url.ts';
+import { startTracing } from '../tracing/start.ts';
 
 /**
  * Sets up configuration, logging and tracing, and runs a process's main function. An error exits with one line and no
