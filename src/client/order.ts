@@ -9,7 +9,7 @@ import { labelsOf } from '../workflows/order-saga.ts';
 
 export const STATUS_WORDS: Readonly<Record<SagaStatus, string>> = {
   processing: 'processing',
-  compensating: 'undoing',
+  compensating: 'compensating',
   needs_attention: 'needs an operator',
   confirmed: 'confirmed',
   cancelled: 'cancelled',

@@ -119,7 +119,7 @@ export function requireTakeover(request: CallRequest, hold: Hold | undefined): b
   return true;
 }
 
-/** Two people may share a token, and give their names. */
+/** Two operators may share a token, and give their names. */
 function isColleague(by: Resolver, other: Resolver): boolean {
   const areNamed = by.who !== by.operator && other.who !== other.operator;
   return by.operator !== other.operator || (areNamed && by.who !== other.who);

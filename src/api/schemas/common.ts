@@ -31,6 +31,6 @@ export const OrderParams = Type.Object({ orderId: Type.String() });
 
 export const Who = optionalText(
   ORDER_LIMITS.whoLength,
-  'The person who makes the request. It is stored beside the name of the token.',
+  'The name of whoever makes the request. It is stored beside the name of the token.',
   { examples: ['ada'] },
 );
