@@ -117,7 +117,7 @@ describe('/openapi.json', () => {
 
   it('has an example and a page for every problem', async () => {
     const { examples = {} } = document.components ?? {};
-    for (const { slug, status, title } of ALL_PROBLEMS.values()) {
+    for (const { slug, status, title, detail } of ALL_PROBLEMS.values()) {
       const page = await api.get(`/problems/${slug}`);
       const { value } = examples[slug] as { value: Record<string, unknown> };
       assert.deepEqual(
@@ -126,6 +126,7 @@ describe('/openapi.json', () => {
       );
       assert.equal(page.json['type'], value['type']);
       assert.equal(page.json['status'], status);
+      assert.equal(page.json['detail'], detail);
     }
   });
 

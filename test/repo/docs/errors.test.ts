@@ -1,21 +1,34 @@
 import assert from 'node:assert/strict';
+import { headersOfProblem } from '../../../src/api/openapi/problem-documents.ts';
 import { ALL_PROBLEMS } from '../../../src/api/problems.ts';
 import { FAILURES } from '../../../src/domain/failures.ts';
-import { generatePage, PAGES, readPage } from './error-reference.ts';
+import { INVENTORY_PROBLEMS } from '../../../src/services/inventory/problems.ts';
+import { PAYMENT_PROBLEMS } from '../../../src/services/payment/problems.ts';
+import { SERVICE_PROBLEMS } from '../../../src/services/problems.ts';
+import { generateApiPage, readPage } from './error-reference.ts';
 
 describe('the error reference', () => {
-  for (const page of PAGES) {
-    it(`in ${page} matches the problem catalogue: "npm run docs:errors" updates it`, () => {
-      assert.equal(readPage(page), generatePage(page));
-    });
-  }
+  it('lists every final outcome: "npm run docs:errors" updates it', () => {
+    assert.equal(readPage('api.md'), generateApiPage());
+  });
 
-  it('lists every problem of the API', () => {
-    const page = readPage('api.md');
-    const names = [...ALL_PROBLEMS.values()].map(({ status, slug }) => `${status} ${slug}`);
-    const missing = names.filter((name) => !page.includes(`\n- \`${name}\`: `));
+  it('names each problem to retry whose status does not say so', () => {
+    const [rule = ''] = /^3\. After .*/m.exec(readPage('api.md')) ?? [];
+    const toRetry = [...ALL_PROBLEMS.values()]
+      .filter(({ slug }) => headersOfProblem(slug).includes('Retry-After'))
+      .filter(({ status }) => status !== 429 && status < 500)
+      .map(({ status, slug }) => `${status} ${slug}`);
 
-    assert.ok(names.length > 25);
+    assert.ok(toRetry.length > 0);
+    assert.deepEqual(rule.match(/(?<=`)\d{3} [a-z-]+(?=`)/g), toRetry);
+  });
+
+  it('names every problem of the services in their contract', () => {
+    const page = readPage('downstream.md');
+    const missing = Object.values({ ...PAYMENT_PROBLEMS, ...INVENTORY_PROBLEMS, ...SERVICE_PROBLEMS })
+      .map(({ status, slug }) => `${status} ${slug}`)
+      .filter((name) => !page.includes(`\`${name}\``));
+
     assert.deepEqual(missing, []);
   });
 
