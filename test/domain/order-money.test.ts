@@ -52,7 +52,7 @@ const PENDING = { pending: 1_000, left: 2_000 };
 const kept = (amount: number) => ({ kept: amount, left: amount });
 
 describe('the money of an order of 3000', () => {
-  // The five groups are the rows of docs/architecture.md#how-an-order-counts-a-resolve.
+  // The five groups are the rows of INTERNALS.md#the-money-of-a-resolve.
   describe('after a resolve with paidOutside counts as returned, besides any refund in the dashboard:', () => {
     table(stuckRefund, [
       [

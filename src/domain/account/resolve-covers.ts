@@ -1,5 +1,5 @@
 /**
- * Works out how each resolve counts, by the rules in docs/architecture.md#how-an-order-counts-a-resolve.
+ * Works out how each resolve counts, by the rules in INTERNALS.md#the-money-of-a-resolve.
  *
  * The money rules in this folder use these terms:
  *

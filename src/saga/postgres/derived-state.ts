@@ -1,6 +1,6 @@
 /**
  * Derives the state in a saga's row from what runs have reported, and from the stored calls and operator actions.
- * "A step's state" in docs/architecture.md has the table of which source wins, and why.
+ * "A step's state" in INTERNALS.md has the table of which source wins, and why.
  */
 import {
   END_FIELDS,

@@ -19,6 +19,7 @@ const PAGES = [
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
+  'INTERNALS.md',
   'SECURITY.md',
   'test/README.md',
   'bench/README.md',

@@ -1,6 +1,6 @@
 /**
  * Decides what recovery does with a run. It makes no call: `recovery.ts` and `sync-running.ts` carry the actions out.
- * "Recovery" in docs/architecture.md has the rules as tables.
+ * "Recovery" in INTERNALS.md has the rules as tables.
  */
 import {
   earlierRunOf,
