@@ -24,7 +24,11 @@ const NOTED_FROM: Readonly<Record<string, readonly string[]>> = {
 const isNewer = (noted: string | undefined, stored: string): boolean =>
   NOTED_FROM[noted ?? '']?.includes(stored) === true;
 
-/** Returns a row's steps with the progress and errors that workers have noted since. Use it for display only. */
+/**
+ * Returns a row's steps with the progress and errors that workers have noted since. A noted `done` is a service's
+ * response, so a caller may decide from it. A note may be late or lost, so an earlier state does not prove that a call
+ * has had no effect.
+ */
 export function withNotes(
   steps: readonly StepRecord[],
   { status, stepNotes }: { readonly status: SagaStatus; readonly stepNotes: StepNotes | null },
