@@ -42,6 +42,7 @@ type Submitting<Input> = {
   /**
    * Starts the saga of a key at most once, and returns its stored response, or 202 while it runs.
    * A client's mistake is a response too. It throws only if Postgres or your own code fails.
+   * Waiting requests share one more connection to Postgres.
    *
    * @param inputOf builds the saga's input for a new id.
    * @example

@@ -74,7 +74,10 @@ export interface WaitingSaga<Input> extends Pick<SagaRef, 'tenant' | 'id'> {
   readonly step: string;
 }
 
-/** Replaces a waiting workflow's polls with a check that runs outside Temporal. */
+/**
+ * Replaces a waiting workflow's polls with a check that runs outside Temporal. The workflow itself then polls only twice:
+ * after 5 seconds, and at its deadline.
+ */
 export interface WaitSweep<Input> {
   /** Whether the step's activity would still return `pending()`. If not, or if this throws, the saga is woken. */
   isPending(saga: WaitingSaga<Input>): Promise<boolean>;

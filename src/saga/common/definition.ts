@@ -48,6 +48,7 @@ export interface StepDefinition<Input> {
   readonly hasNoEffect?: boolean;
   /**
    * Depends only on the saga's input, the key and the item, because a step that timed out has no result.
+   * If it throws, the compensation is stuck until you deploy a fix and retry it.
    * Default: `{ id, stepKey }`, with the saga's id.
    */
   compensationInput?(input: Input, stepKey: string, item?: string): object;
@@ -98,6 +99,9 @@ export interface SagaDefinition<Input = unknown> {
   /**
    * Says that no compensation needs another one to have ended. They still begin in reverse order, but one that keeps
    * failing holds up the next only for seconds. Default: each waits until the one before it has ended or is stuck.
+   *
+   * Each item of a step with `each` has a head start of at least a second. If their service is down, 40 items hold up the
+   * next step's compensation for 40 seconds. The option applies to new workflows and to repairs.
    */
   readonly independentCompensations?: boolean;
   /** Runs in this order after the commit, in a workflow of its own. It never changes the outcome. */

@@ -28,6 +28,7 @@ export type ApplyResult<Result> =
  *
  * @param db a pool, or a client in an open transaction that you then commit, also after a rejection.
  * @param apply returns JSON, which repeats and the compensation get too. `false` rejects, and rolls its writes back.
+ * It may also return `false` after a failed query. To go on instead, run that query in a nested transaction.
  * @example
  * const seat = await applyOnce(pool, { key, owner: tripId, request: { flight } }, async (tx) => {
  *   const sql = 'update flights set seats = seats - 1 where id = $1 and seats > 0';

@@ -71,7 +71,11 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 
 /**
  * Makes a step's two activities from a third party's API. It needs `find` or `keyTtlSeconds` to recover from a lost
- * response. What it cannot decide becomes a stuck compensation for an operator.
+ * response. What it cannot decide becomes a stuck compensation for an operator. Such a step needs no
+ * `compensationInput`, and several steps may share the two activities.
+ *
+ * A rejection is stored, and each repeat gets it again. In a forward-only saga and in `afterCommit`, an operator's `retry`
+ * of the stuck step calls the party again, under the same key.
  *
  * @example
  * const hotel = remoteStep(pool, {
@@ -222,7 +226,7 @@ export function remoteStep<Input extends object, Result>(
     return true;
   }
 
-  /** A call that outlasts `settleSeconds` may book after its repeat. Only a person can tell two results apart. */
+  /** A call that outlasts `settleSeconds` may book after its repeat. Only an operator can tell two results apart. */
   async function warnOfSecond(key: string, result: Result): Promise<void> {
     const { calls, result: stored } = await rows.open(key, false);
     const own = JSON.stringify(result ?? null);

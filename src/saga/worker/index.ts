@@ -42,7 +42,10 @@ export interface SagaPluginOptions extends Omit<MaintenanceOptions, 'checkIn'> {
   readonly reconcileSeconds?: number;
   /** Hourly by default: the purge, and the reconciler as a backstop. `false` turns off all reconciling and purging. */
   readonly schedules?: ScheduleSettings | false;
-  /** Reports each attempt of a step or a compensation. */
+  /**
+   * Reports each attempt of a step or a compensation. An item's `step` looks like `ticket#p1`, so use only the part before
+   * `#` as a metric's label.
+   */
   readonly onAttempt?: AttemptListener;
   /** @internal */
   readonly beforeCommit?: BeforeCommit;

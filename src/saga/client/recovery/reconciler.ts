@@ -36,7 +36,8 @@ export interface MaintenanceOptions {
 
 /**
  * Runs one round of the reconciler: it starts sagas that never started, repairs terminated ones, and restores lost
- * rows. `sagaPlugin` runs it for you. Concurrent rounds are harmless.
+ * rows. `sagaPlugin` runs it for you. Concurrent rounds are harmless. The time-skipping server cannot list workflows, so
+ * there it restores no rows.
  *
  * @returns how many sagas were found in each state.
  * @example
