@@ -98,7 +98,7 @@ function orderListener(logger: FastifyBaseLogger): StoreListener<Order> {
     },
     onNeedsAttention: ({ orderId, amountMinor, currency }) => {
       attentionOrders.inc();
-      // Operators search their logs for this text. See docs/operations.md.
+      // Operators search their logs for this text. See docs/alerts.md.
       logger.error({ orderId, amountMinor, currency }, 'an order needs a person');
     },
     onNotifyError: (err) => {

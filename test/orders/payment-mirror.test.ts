@@ -971,8 +971,8 @@ describe('the payment mirror of an order of ¥1,000', () => {
       });
     }
 
-    it('reads an unreadable payment again after the runbook’s statement', async () => {
-      const runbook = await readFile(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+    it('reads an unreadable payment again after the manual’s statement', async () => {
+      const runbook = await readFile(new URL('../../docs/alerts.md', import.meta.url), 'utf8');
       const id = await order();
       await mirror.store.markUnreadable(id);
       assert.deepEqual(await follow([]), []);

@@ -44,7 +44,7 @@ function ofFeed(lagSeconds: number, unreadable: readonly string[]): Result {
   if (newest === undefined) return ok('orders follow the changes at the payment service');
   return warn(
     `orders that miss refunds and disputes, because their payment cannot be read: ${unreadable.length}, such as ${newest}`,
-    `An "audit" of the last ${UNREADABLE_DAYS} days lists them with the cause. See docs/operations.md#an-unreadable-payment.`,
+    `An "audit" of the last ${UNREADABLE_DAYS} days lists them with the cause. See docs/alerts.md#an-unreadable-payment.`,
   );
 }
 

@@ -187,14 +187,14 @@ describe('dashboard and alerts', () => {
     assert.deepEqual(silent, []);
   });
 
-  it('every alert has a section of the runbook', async () => {
-    const runbook = await read('docs/operations.md');
+  it('every alert has a section in docs/alerts.md', async () => {
+    const runbook = await read('docs/alerts.md');
     const chapter = /\n## When an alert fires\n(.*?)\n## /s.exec(runbook)?.[1] ?? '';
     const sections = chapter.split('\n### ').slice(1);
 
     assert.deepEqual(
       rules.map(({ annotations }) => annotations.runbook),
-      rules.map(({ alert }) => `docs/operations.md#${alert.toLowerCase()}`),
+      rules.map(({ alert }) => `docs/alerts.md#${alert.toLowerCase()}`),
     );
     assert.deepEqual(
       sections.map((section) => section.split('\n')[0]),

@@ -123,7 +123,7 @@ describe('the edit loop, in a copy of the checkout,', function () {
         address: `127.0.0.1:${env['TEMPORAL_PORT']!}`,
       });
       const { workflow } = new Client({ connection });
-      const query = /^- Bugs: `(.*)`$/m.exec(textOf('docs/operations.md'))![1];
+      const query = /^- Bugs: `(.*)`$/m.exec(textOf('docs/alerts.md'))![1];
       await until(async () => (await workflow.count(query)).count === 1);
       await connection.close();
       const notice = new RegExp(`task fails: TypeError.*'country'.*\n.*${frameOf(WORKFLOW)}`, 'g');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Client, Connection } from '@temporalio/client';
 import { sharedTemporal } from '../../support/temporal.ts';
 
-describe('the Web UI queries of docs/operations.md', () => {
+describe('the Web UI queries of docs/alerts.md', () => {
   it('are all accepted by Temporal', async () => {
     const { address } = await sharedTemporal();
     const connection = await Connection.connect({ address });
@@ -23,7 +23,7 @@ describe('the Web UI queries of docs/operations.md', () => {
 
 /** Each list item of the form "Name: `query`" in the section on the Web UI. */
 function savedViews(): ReadonlyMap<string, string> {
-  const text = readFileSync(new URL('../../../docs/operations.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../../docs/alerts.md', import.meta.url), 'utf8');
   const section = text.split('\n## Temporal Web UI\n')[1]?.split('\n## ')[0] ?? '';
   return new Map(
     [...section.matchAll(/^- ([^:`]+): `([^`]+)`$/gm)].map(([, view = '', query = '']) => [

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: list this file under `rule_files`. docs/operations.md says what to do about each alert.
+# Alert rules for Prometheus: list this file under `rule_files`. docs/alerts.md says what to do about each alert.
 groups:
   - name: order-saga
     rules:
@@ -8,7 +8,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} orders need an operator: a compensation is stuck, and money or stock is held.'
-          runbook: docs/operations.md#orderneedsperson
+          runbook: docs/alerts.md#orderneedsperson
 
       - alert: RefundNeedsOperator
         expr: sum(max by (attention) (order_saga_orders_needing_attention{attention=~"refund-stuck|refund-returned"})) > 0
@@ -16,7 +16,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} orders need an operator: a refund or its restock is stuck, or a bank has returned a refund.'
-          runbook: docs/operations.md#refundneedsoperator
+          runbook: docs/alerts.md#refundneedsoperator
 
       - alert: MoneyKept
         expr: max(order_saga_orders_needing_attention{attention="money-kept"}) > 0
@@ -24,7 +24,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} orders need an operator: they are cancelled, but the provider holds the money.'
-          runbook: docs/operations.md#moneykept
+          runbook: docs/alerts.md#moneykept
 
       - alert: OrderOverpaid
         # It pages, because a bank transfer that has not left yet can still be stopped.
@@ -33,14 +33,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} orders need an operator: their customers may be paid twice.'
-          runbook: docs/operations.md#orderoverpaid
+          runbook: docs/alerts.md#orderoverpaid
 
       - alert: OrderDisputed
         expr: sum(increase(order_saga_money_changes_total{event="order.disputed"}[1h])) > 0
         labels: { severity: warn }
         annotations:
           summary: 'A payment is disputed, or its dispute has a new status.'
-          runbook: docs/operations.md#orderdisputed
+          runbook: docs/alerts.md#orderdisputed
 
       - alert: PaymentSweepBehind
         expr: max(order_saga_payment_sweep_lag_seconds) > 900
@@ -48,14 +48,14 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'Orders may miss refunds and disputes of the last {{ $value | humanizeDuration }}.'
-          runbook: docs/operations.md#paymentsweepbehind
+          runbook: docs/alerts.md#paymentsweepbehind
 
       - alert: PaymentNeedsOperator
         expr: sum by (reason) (increase(order_saga_payment_alerts_total[1h])) > 0
         labels: { severity: page }
         annotations:
           summary: 'The payment provider needs an operator: {{ $labels.reason }}.'
-          runbook: docs/operations.md#paymentneedsoperator
+          runbook: docs/alerts.md#paymentneedsoperator
 
       - alert: WebhookEndpointFails
         expr: max by (state) (order_saga_webhook_endpoints) > 0
@@ -63,16 +63,17 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: '{{ $value }} webhook endpoints are {{ $labels.state }}, so their tenants miss events.'
-          runbook: docs/operations.md#webhookendpointfails
+          runbook: docs/alerts.md#webhookendpointfails
 
       - alert: WebhooksBehind
-        # A recovery queues old events, and needs some minutes to send them.
+        # A recovery queues old events, which count with their full age, and needs some minutes to send them.
+        # A receiver that takes 2 seconds gets only 5 events per second.
         expr: max(order_saga_oldest_webhook_seconds) > 300
         for: 15m
         labels: { severity: warn }
         annotations:
           summary: 'A webhook event from {{ $value | humanizeDuration }} ago still waits for its first attempt.'
-          runbook: docs/operations.md#webhooksbehind
+          runbook: docs/alerts.md#webhooksbehind
 
       - alert: UndoFails
         # A restart can cause two minutes of failures, and each stays in the window for five more.
@@ -82,7 +83,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'Compensations of {{ $labels.step }} are failing. After ATTENTION_AFTER_SECONDS their orders need an operator.'
-          runbook: docs/operations.md#undofails
+          runbook: docs/alerts.md#undofails
 
       - alert: OrdersDoNotEnd
         expr: max(order_saga_orders_needing_attention{attention="overdue"}) > 0
@@ -90,11 +91,12 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} orders need an operator: they or their refunds are open past all deadlines, or their workflow keeps failing.'
-          runbook: docs/operations.md#ordersdonotend
+          runbook: docs/alerts.md#ordersdonotend
 
       - alert: ServiceFails
         # Counts attempts, because a failed order is counted only after its compensation, which needs the same service.
         # Keep `for` above STEP_DEADLINE_MS plus the window, so that a single order in a quiet hour pages nobody.
+        # Without Retry-After, a step can end one retry delay before that deadline: by default, after 270 seconds.
         expr: >-
           sum by (step)
           (rate(order_saga_step_duration_seconds_count{direction="forward",step!~"refund|restock",result=~"unknown|rejected|limited"}[2m])) > 0
@@ -104,7 +106,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'No order gets past the {{ $labels.step }} step.'
-          runbook: docs/operations.md#servicefails
+          runbook: docs/alerts.md#servicefails
 
       - alert: StepsWaitForLimit
         # The histogram's bounds are 10, 100 and 1000 s. A step leaves the queue after STEP_DEADLINE_MS, and joins it again.
@@ -116,7 +118,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'Steps wait for minutes in {{ $labels.task_queue }}, because that service returns 429.'
-          runbook: docs/operations.md#stepswaitforlimit
+          runbook: docs/alerts.md#stepswaitforlimit
 
       - alert: ServiceUnavailable
         # A service was down, or has not ended its wait. Only a payment expires because of the customer.
@@ -126,7 +128,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'Orders failed and were compensated: {{ $labels.reason }}.'
-          runbook: docs/operations.md#serviceunavailable
+          runbook: docs/alerts.md#serviceunavailable
 
       - alert: ApiFails
         # 502 is an order's outcome, which ServiceUnavailable covers. A restart stays below 1%.
@@ -137,7 +139,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value | humanizePercentage }} of order requests fail with a server error.'
-          runbook: docs/operations.md#apifails
+          runbook: docs/alerts.md#apifails
 
       - alert: Overloaded
         # The processes are at capacity, or a caller exceeds RATE_LIMIT_PER_MINUTE.
@@ -146,7 +148,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'The API is turning requests away: {{ $labels.slug }}.'
-          runbook: docs/operations.md#overloaded
+          runbook: docs/alerts.md#overloaded
 
       - alert: NoWorker
         # Counts the scheduled reconciler runs, including failed ones, because pollers may belong to other applications.
@@ -158,7 +160,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'No worker is running: orders are accepted, but make no progress.'
-          runbook: docs/operations.md#noworker
+          runbook: docs/alerts.md#noworker
 
       - alert: WorkersBehind
         # 5 s is the workflow task timeout. The last line leaves out the task queues of other applications.
@@ -170,7 +172,7 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'Tasks wait {{ $value | humanizeDuration }} for a worker.'
-          runbook: docs/operations.md#workersbehind
+          runbook: docs/alerts.md#workersbehind
 
       - alert: OpenOrdersUnknown
         expr: absent(order_saga_open_orders)
@@ -178,7 +180,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'No API reports open orders: none is up, or none reaches Postgres.'
-          runbook: docs/operations.md#openordersunknown
+          runbook: docs/alerts.md#openordersunknown
 
       - alert: ReconcilerFails
         # Counts failures of single orders and of whole runs. Keep the window above the interval of the Schedule,
@@ -190,11 +192,11 @@ groups:
         labels: { severity: warn }
         annotations:
           summary: 'The reconciler cannot recover interrupted orders.'
-          runbook: docs/operations.md#reconcilerfails
+          runbook: docs/alerts.md#reconcilerfails
 
       - alert: RetentionTooShort
         expr: max(order_saga_key_ttl_seconds - order_saga_history_retention_seconds) > 0
         labels: { severity: warn }
         annotations:
           summary: 'The retention of the namespace is shorter than IDEMPOTENCY_TTL_SECONDS.'
-          runbook: docs/operations.md#retentiontooshort
+          runbook: docs/alerts.md#retentiontooshort
