@@ -1,4 +1,6 @@
 # docs/kubernetes.md has the steps, and deploy/helm/example-values.yaml is a start for your own values.
+# You can copy this folder into another repository, or make the chart a dependency with `condition: order-saga.enabled`.
+# It does not use Temporal's Worker Controller, so leave worker versioning off.
 
 image:
   # Required. No image is published: build the Dockerfile, and push it.
@@ -27,6 +29,7 @@ temporal:
 secrets: {}
 
 # Other variables of .env.example, for all processes. Quote every value, because YAML would change 1000000, 010 and on.
+# The workers' grace period follows STEP_TIMEOUT_MS.
 env: {}
 
 # Each process below also accepts:
@@ -64,6 +67,8 @@ payment:
   enabled: true
   url: ''
   # Required for the bundled service: stripe, or demo, which confirms orders and moves no money.
+  # To open the demo's approval page in a browser, run `kubectl port-forward service/<release>-payment 3001`, and set
+  # env.PAYMENT_PUBLIC_URL to http://127.0.0.1:3001.
   provider: ''
   replicas: 2
   maxUnavailable: 1

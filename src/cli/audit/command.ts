@@ -14,6 +14,10 @@ provider. It also finds the provider's payments that have no order. It prints ea
 and exits with 5 if there is a difference. It needs the worker's DATABASE_URL, PAYMENT_URL, PAYMENT_TOKEN, INVENTORY_URL
 and INVENTORY_TOKEN. By default it uses the stack on DATA_DIR.
 
+In the totals, "refunded" leaves out what an operator paid by other means, and "disputed" counts open and lost disputes.
+A payment without an order is in no total. Finding one needs GET /provider/payments of the payment service.
+If that service cannot read the provider, its ledger counts instead.
+
 With --movements, it compares nothing. It writes each charge, refund, later failure, dispute and payment outside of the
 period, and prints their totals per currency. That needs only DATABASE_URL.
 

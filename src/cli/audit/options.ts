@@ -15,7 +15,7 @@ export interface AuditOptions {
 /** A charge takes two of Stripe's reads. That leaves a third of a sandbox's 25 calls per second for checkout. */
 export const DEFAULT_RATE = 8;
 
-/** Often enough for a person, and rare enough for a log. */
+/** Often enough for an operator, and rare enough for a log. */
 export const PROGRESS_MS = 3_000;
 
 /** @throws CommandFailure */

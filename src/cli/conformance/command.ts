@@ -19,6 +19,7 @@ Services:
 
 With payment or inventory, the step options replace the defaults, for example to use your own SKUs.
 With check or custom, --step-body changes fields of the sample order, and --refused-body tests a rejection.
+For custom, the path in --ledger starts at the host. A check has no ledger.
 The check sends PAYMENT_TOKEN to a payment service and INVENTORY_TOKEN to an inventory service, as a bearer token.
 It sends no token to any other service. OUTBOUND_PROXY applies as it does to the worker.
 
