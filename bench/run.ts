@@ -1,4 +1,4 @@
-/** `npm run bench`: compares Order Saga with its alternatives. See docs/performance.md. */
+/** `npm run bench`: compares Order Saga with its alternatives. See bench/README.md. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -36,7 +36,11 @@ const options = new Command('npm run bench --')
     'Measures both step modes beside bare workflows, the Temporal samples, DBOS and Restate.',
   )
   .option('--quick', 'three phases of ours, as ratios to the stored results', false)
-  .option('--report', 'only write the tables of docs/performance.md from the stored results', false)
+  .option(
+    '--report',
+    'only write docs/performance.md and bench/README.md from the stored results',
+    false,
+  )
   .option('--rounds <number>', 'how often each system is measured', atLeast(1), 1)
   .option('--seconds <number>', 'shortest steady state of a phase', atLeast(1), 5)
   .option('--warm-up <seconds>', 'longest warm-up of a system', atLeast(1), 10)

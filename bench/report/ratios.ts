@@ -1,10 +1,11 @@
 /** Order Saga's figures, divided by those of another system in the same round. */
 import type { Phase } from '../phase.ts';
 import { figure, perRound } from '../results.ts';
-import type { Row } from '../results.ts';
+import type { Results, Row } from '../results.ts';
 import { FEW, MANY, orders, soldOut } from '../systems/catalog.ts';
 import type { SystemName } from '../systems/catalog.ts';
-import { table } from './markdown.ts';
+import { paragraph, table } from './markdown.ts';
+import { provenance } from './provenance.ts';
 
 const PAIRS: readonly (readonly [title: string, ours: SystemName, theirs: SystemName])[] = [
   ['regular ÷ bare regular', 'ours', 'bare'],
@@ -21,6 +22,16 @@ const MEASURES: readonly (readonly [title: string, Phase, 'p50Ms' | 'perSecond' 
   [`CPU per order at 0 ms, ${MANY}`, orders(0, MANY), 'cpuMs'],
   [`Sold-out orders/s at 0 ms, ${MANY}`, soldOut(MANY), 'perSecond'],
 ];
+
+export const ratiosSection = (results: Results): string =>
+  [
+    provenance(results),
+    paragraph(
+      'Each ratio divides a figure of Order Saga by that of another system under the same load.',
+      `"1,500 ms, ${FEW}" means a payment of 1,500 ms, with ${FEW} orders at a time:`,
+    ),
+    ratioTable(results.rows),
+  ].join('\n\n');
 
 export function ratioTable(rows: readonly Row[]): string {
   return table(

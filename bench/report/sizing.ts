@@ -11,6 +11,9 @@ const RATES = [10, 100, 1_000];
 /** The default limit of a Temporal Cloud namespace. */
 const CLOUD_ACTIONS_PER_SECOND = 500;
 
+/** What Stripe's default limit allows. */
+const STRIPE_ORDERS_PER_SECOND = 25;
+
 const PART_NAMES: Readonly<Record<Part, string>> = {
   temporal: 'Temporal server',
   postgres: 'Postgres',
@@ -44,7 +47,7 @@ export function sizingSection(rows: readonly Row[]): string {
         line('Actions/s', ({ actions }) => actions),
       ],
     ),
-    paragraph(...bottleneck(regular), ...cloudLimit(regular, local)),
+    paragraph(...stripeLimit(regular), ...bottleneck(regular), ...cloudLimit(regular, local)),
     ...soldOutCost(rows),
   ].join('\n\n');
 }
@@ -58,11 +61,18 @@ function costOf(rows: readonly Row[], onPostgres: SystemName, onDevServer: Syste
   };
 }
 
+function stripeLimit({ cpuMs }: OrderCost): string[] {
+  const cores =
+    (PARTS.reduce((sum, part) => sum + cpuMs(part), 0) * STRIPE_ORDERS_PER_SECOND) / 1_000;
+  if (Number.isNaN(cores)) return [];
+  return [`**Regular mode takes about ${number(cores)} cores in all to reach Stripe's limit.**`];
+}
+
 function bottleneck({ cpuMs }: OrderCost): string[] {
   const [busiest] = PARTS.toSorted((one, other) => cpuMs(other) - cpuMs(one));
   if (busiest === undefined || Number.isNaN(cpuMs(busiest))) return [];
   return [
-    `Among the servers, the first bottleneck is ${PART_NAMES[busiest].replace('Worker', 'worker')} CPU:`,
+    `The first bottleneck is ${PART_NAMES[busiest].replace('Worker', 'worker')} CPU:`,
     `in regular mode, one core serves ${Math.floor(1_000 / cpuMs(busiest))} orders/s.`,
   ];
 }

@@ -1,8 +1,6 @@
-import { nodeWarning } from '../machine.ts';
-import { nameOf } from '../phase.ts';
 import type { Phase } from '../phase.ts';
 import { figure, perRound } from '../results.ts';
-import type { Failure, Results, Row } from '../results.ts';
+import type { Results, Row } from '../results.ts';
 import {
   CONTENDERS,
   DELAYS_MS,
@@ -15,7 +13,7 @@ import {
 } from '../systems/catalog.ts';
 import type { SystemName } from '../systems/catalog.ts';
 import { number, paragraph, table } from './markdown.ts';
-import { ratioTable } from './ratios.ts';
+import { provenance } from './provenance.ts';
 
 /** The rows of the tables, and their names. */
 const OURS: readonly (readonly [SystemName, string])[] = [
@@ -33,31 +31,19 @@ const SHOWN: typeof OURS = [
 
 const COSTS = orders(1_500, MANY);
 const COST_NAMES = ['calls', 'actions', 'cpuMs', 'writtenKb'] as const;
-const MAX_MESSAGE_LENGTH = 160;
 
-export function resultsSection({ meta, failures, rows }: Results): string {
-  const { machine, versions } = meta;
+export function resultsSection(results: Results): string {
+  const { rows } = results;
   const accepted = rows.reduce((sum, row) => sum + row.accepted, 0);
   return [
-    paragraph(
-      `Release ${versions.orderSaga} (commit ${meta.commit}) was measured in one run on ${machine.cores} cores (${machine.cpu}), with Node ${versions.node},`,
-      `Temporal SDK ${versions.temporalSdk}, DBOS ${versions.dbos} and Restate ${versions.restateServer}.`,
-      ...nodeWarning(versions.node),
-      ...(meta.rounds > 1 ? [`Figures are medians of ${meta.rounds} rounds.`] : []),
-      ...(meta.isComplete ? [] : ['**The run did not finish.**']),
-      ...(accepted > 0
-        ? [`The first response to ${number(accepted)} of the orders was a 202.`]
-        : []),
-    ),
-    ...(failures.length > 0 ? [failures.map(failureItem).join('\n')] : []),
-    'Each ratio divides a figure of Order Saga by that of another system under the same load:',
-    ratioTable(rows),
+    provenance(results),
+    ...(accepted > 0 ? [`The first response to ${number(accepted)} of the orders was a 202.`] : []),
     'Latency is p50/p99 in ms, by payment delay and orders in flight:',
     latencyTable(rows),
     paragraph(
       `Throughput is by payment delay, with ${MANY} orders or ${REPLAYS.inFlight} replays in flight.`,
       `Downstream calls, Temporal actions, CPU and disk writes are per order at ${number(COSTS.delayMs)} ms.`,
-      'Writes include logs and overwritten pages, so see [Sizing](#sizing) for what stays on disk. Memory is the peak:',
+      'Writes include logs and overwritten pages, so see [Sizing](../docs/performance.md#sizing) for what stays on disk. Memory is the peak:',
     ),
     costTable(rows),
     paragraph(
@@ -77,11 +63,6 @@ export function resultsSection({ meta, failures, rows }: Results): string {
 function peakMemoryMb(rows: readonly Row[], system: SystemName): number {
   const own = rows.filter((row) => row.system === system && row.scenario === 'order');
   return perRound(own, (round) => Math.max(...round.map(({ memoryMb }) => memoryMb)));
-}
-
-function failureItem({ system, round, phases, message }: Failure): string {
-  const reason = (message.split('\n')[0] ?? '').slice(0, MAX_MESSAGE_LENGTH).replaceAll('`', "'");
-  return `- **Failed:** ${system}, round ${round} (${phases.map(nameOf).join('; ')}): \`${reason}\``;
 }
 
 function latency(rows: readonly Row[], system: SystemName, phase: Phase): string {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { Phase } from '../../../bench/phase.ts';
-import { fillPage, PAGE } from '../../../bench/report/page.ts';
+import { DETAILS, fillPage, SUMMARY } from '../../../bench/report/page.ts';
 import { ratioTable } from '../../../bench/report/ratios.ts';
 import { sizingSection } from '../../../bench/report/sizing.ts';
 import type { Results, Row } from '../../../bench/results.ts';
@@ -35,6 +35,7 @@ describe("the benchmark's report:", () => {
 
     assert.match(text, /Postgres cores \| 0\.4\/– \| 4\/– \| 40\/– /);
     assert.match(text, /Disk writes, MB\/s \| 5\/– \| 50\/– \| 500\/– /);
+    assert.match(text, /about 1\.9 cores in all to reach Stripe's limit/);
     assert.match(text, /bottleneck is Postgres CPU: in regular mode, one core serves 25 orders/);
     assert.match(text, /allows 100 orders\/s, or 125 in local mode/);
   });
@@ -65,7 +66,7 @@ describe("the benchmark's report:", () => {
     assert.match(text, /Orders\/s at 0 ms, 100 \| 0\.80 \| – \| 0\.20 \| – \|/);
   });
 
-  it('shows a failure beside the other results, and replaces only the generated parts', () => {
+  it('shows a failure on both pages beside the other results, and replaces only the generated parts', () => {
     const results: Results = {
       meta: { machine: {}, versions: { node: '18.1.0' }, isComplete: false } as Results['meta'],
       failures: [
@@ -80,16 +81,24 @@ describe("the benchmark's report:", () => {
         row('dbos', soldOut(100), { perSecond: 70, calls: 3, refundMs: { p50: 600, p99: 1_100 } }),
       ],
     };
-    const page = fillPage(readFileSync(PAGE, 'utf8'), results);
+    const [summary = '', details = ''] = [SUMMARY, DETAILS].map((page) => {
+      const text = fillPage(page, readFileSync(page.path, 'utf8'), results);
+      assert.equal(fillPage(page, text, results), text);
+      return text;
+    });
 
-    assert.match(page, /Failed:\*\* dbos, round 1 \(0 ms, 4 in flight\): `it ended`/);
-    assert.match(page.replaceAll('\n', ' '), /The run did not finish/);
-    assert.match(page, /\| Restate \| 12\/1,234 \| – \|/);
-    assert.match(page, /\| Restate \| – \| – \| – \| 2,500 \|/);
-    assert.match(page, /regular\*\* \| 500\/900 \| 20 \| 2 \| 5.5 \| 90 \| – \|/);
-    assert.match(page.replaceAll('\n', ' '), /image runs Node \d+, so figures from Node 18.1.0/);
-    assert.match(page, /\| DBOS \| 70 \| 3 \| – \| 1 \| 20\/41 \| 600\/1,100 \|/);
-    assert.match(page, /^## Comparison$/m);
-    assert.equal(fillPage(page, results), page);
+    for (const text of [summary, details].map((one) => one.replaceAll('\n', ' '))) {
+      assert.match(text, /Failed:\*\* dbos, round 1 \(0 ms, 4 in flight\): `it ended`/);
+      assert.match(text, /The run did not finish/);
+      assert.match(text, /image runs Node \d+, so figures from Node 18.1.0/);
+    }
+    assert.match(summary, /\| Orders\/s at 0 ms, 100 \| – \|/);
+    assert.match(summary, /\| Postgres cores \| –\/– \|/);
+    assert.match(summary, /^## Comparison$/m);
+    assert.match(details, /\| Restate \| 12\/1,234 \| – \|/);
+    assert.match(details, /\| Restate \| – \| – \| – \| 2,500 \|/);
+    assert.match(details, /regular\*\* \| 500\/900 \| 20 \| 2 \| 5.5 \| 90 \| – \|/);
+    assert.match(details, /\| DBOS \| 70 \| 3 \| – \| 1 \| 20\/41 \| 600\/1,100 \|/);
+    assert.match(details, /^## Method$/m);
   });
 });

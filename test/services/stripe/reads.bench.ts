@@ -1,4 +1,4 @@
-/** Measures the reads at Stripe for docs/performance.md. It takes about three minutes. */
+/** Measures the reads at Stripe for bench/README.md. It takes about three minutes. */
 import { startFakeStripe } from '../../support/fake-stripe/server.ts';
 import type { FakeStripe } from '../../support/fake-stripe/server.ts';
 import { takeTurn } from '../../../src/services/payment/adapter/schedule.ts';
