@@ -23,6 +23,8 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
       'Every error is a problem document (RFC 9457). Its `type` identifies the problem, and `GET /problems/{slug}` explains it.',
       'A path accepts the methods shown here. Every GET route except the event stream also accepts HEAD. Any other method returns `405 method-not-allowed` with an `Allow` header.',
       'Under `/orders`, an unknown path returns `404 not-found`, and an unknown parameter is rejected.',
+      'A body must be uncompressed JSON of at most 512 KiB and 20 levels of nesting. Ambiguous input is rejected, such as the amount `1999.0` or `"1999"`, or an unknown or repeated field. A request may have 200 headers with 16 KiB in total, and must arrive within 10 seconds.',
+      'Each API process allows `RATE_LIMIT_PER_MINUTE` reads per tenant and address, and as many writes.',
     ].join('\n\n'),
     license: { name: 'MIT', identifier: 'MIT' },
   },

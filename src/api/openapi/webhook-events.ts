@@ -46,7 +46,10 @@ export const WEBHOOK_EVENTS = Object.fromEntries(
       responses: {
         '2XX': { description: 'The event is accepted.' },
         410: { description: 'Disables the endpoint.' },
-        default: { description: 'The delivery is retried for three days.' },
+        default: {
+          description:
+            'The delivery is retried for three days. `Retry-After` can lengthen a delay, up to 4 hours.',
+        },
       },
     };
     return [type, { post }];

@@ -54,7 +54,7 @@ export function addOrderEventRoutes(app: HttpApp, context: RouteContext): void {
         tags: ['orders'],
         summary: 'Follow an order until it is final',
         description:
-          'Streams server-sent events. Each is an `OrderEvent` whose `data` is the whole order. The stream closes when the order ends, or after five minutes. Reconnect with `Last-Event-ID`.',
+          'Streams server-sent events. Each is an `OrderEvent` whose `data` is the whole order. The stream closes when the order ends, or after five minutes. Reconnect with `Last-Event-ID`. A short-lived state may be skipped. Each API process serves 5,000 streams, and 1,000 to one client.',
         params: OrderParams,
         querystring: EventsQuery,
         headerParameters: [REQUEST_HEADERS.LastEventId],

@@ -25,7 +25,7 @@ export function addOrderRedactionRoute(app: HttpApp, context: RouteContext): voi
         tags: ['orders'],
         summary: 'Erase the personal fields of a finished order',
         description:
-          'Erases the user ID, reference, metadata, free text and payment tokens from the order, its refunds and its stored events, permanently. Amounts, items and the replay stay. The request is safe to repeat.',
+          'Permanently erases the personal fields of the order, its refunds and its stored events. These are the user ID, reference, description, metadata, payment token and customer, return URL and the text of keys. It also erases refund reasons, the `who` and `why` of operator actions, error messages, steps’ `details` and the responses of webhook receivers. The order and its refunds must be finished, and need no operator. Amounts, items and the replay stay. The request is safe to repeat.',
         params: OrderParams,
         querystring: NoQuery,
         body: Type.Unsafe<unknown>({ type: ['object', 'null'], ...closed }),

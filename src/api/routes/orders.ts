@@ -58,7 +58,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
         tags: ['orders'],
         summary: 'Place an order',
         description:
-          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Once that response has expired, the key gets `409 idempotency-key-expired`, and never places another order. `currency`, `items` and `paymentMethod` are required, unless the payment provider is the demo or `ORDER_DEFAULTS` is on. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent.',
+          'A retry with the same key and body returns the stored response, byte for byte, with the header `Idempotent-Replayed`. Once that response has expired, the key gets `409 idempotency-key-expired`, and never places another order. `currency`, `items` and `paymentMethod` are required, unless the payment provider is the demo or `ORDER_DEFAULTS` is on. Each SKU may appear once. A value that is a card number is rejected, except in `sku` and `reference`. An optional field that is null counts as absent, and so does empty text in one without a default. Bodies are compared as JSON values. The order of `items` matters, and an omitted field differs from its stated default.',
         querystring: NoQuery,
         body: PlaceOrderBody,
         documentedBody: documentedBody(rules),
@@ -95,7 +95,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       const tenant = authentication.tenantOf(request);
       const inputOf = (id: string): Order => orderOf(body, { orderId: id, tenant }, rules);
       // The key becomes the workflow ID in src/saga/client/start/key.ts. "One order in the source", in
-      // docs/architecture.md, follows this call to Temporal, to the services and back.
+      // INTERNALS.md, follows this call to Temporal, to the services and back.
       return reply.startOnce(orders, inputOf, {
         columns: PRIVATE_FIELDS.toColumns(body),
         whileWaiting: async (order) => (isPaymentPending(order) ? payments.actionOf(order) : {}),

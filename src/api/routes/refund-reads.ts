@@ -31,6 +31,8 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         operationId: 'listRefunds',
         tags: ['orders'],
         summary: 'List an order’s refunds, oldest first',
+        description:
+          'A cancelled order’s automatic refund is listed only if it is pending or has failed. If a resolve takes a part of a refund that was made at the provider, that part is listed and announced as the resolved refund. Only the rest is a refund of its own. Its webhook waits until the unsent refunds that it has stopped have ended.',
         params: OrderParams,
         querystring: NoQuery,
         response: {
@@ -57,7 +59,8 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         operationId: 'readRefund',
         tags: ['orders'],
         summary: 'Read a refund',
-        description: 'With `Prefer: wait=N`, the request waits for a pending refund to end.',
+        description:
+          'With `Prefer: wait=N`, the request waits for a pending refund to end. A refund that was made at the provider is returned at once.',
         params: RefundParams,
         querystring: NoQuery,
         headerParameters: [REQUEST_HEADERS.Prefer],

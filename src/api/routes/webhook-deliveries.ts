@@ -32,7 +32,7 @@ const OF_ORDER = '/orders/:orderId/deliveries';
 const RESEND = {
   tags: ['webhooks'],
   description:
-    'The request has the same `webhook-id` and body as before. A disabled endpoint is enabled again.',
+    'The request has the same `webhook-id` and body as before, and is retried for three more days. A disabled endpoint is enabled again.',
   querystring: NoQuery,
   body: NoBody,
   documentedBody: null,
@@ -109,7 +109,7 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
         tags: ['webhooks'],
         summary: 'Send the events that an endpoint has not accepted',
         description:
-          'Each event keeps its `webhook-id`. Events are stored for 30 days. A disabled endpoint is enabled again.',
+          'Each event keeps its `webhook-id`, and is retried for three more days. Events are stored for 30 days. A disabled endpoint is enabled again.',
         params: EndpointParams,
         querystring: NoQuery,
         body: RecoverBody,

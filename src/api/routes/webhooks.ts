@@ -148,7 +148,8 @@ export function addWebhookRoutes(
         operationId: 'rotateWebhookSecret',
         tags: ['webhooks'],
         summary: 'Replace an endpoint’s secret',
-        description: 'For 24 hours, each request is signed with both the old and the new secret.',
+        description:
+          'For 24 hours, each request is signed with both the old and the new secret. Up to four old secrets keep signing.',
         params: EndpointParams,
         querystring: NoQuery,
         body: NoBody,

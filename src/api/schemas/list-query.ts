@@ -71,11 +71,11 @@ export const ListQuery = Type.Object(
         maxLength: 2 * ORDER_LIMITS.metadataValueLength,
         pattern: '^[^\\x00]*$',
         description:
-          'Matches the end of the order ID (8 characters or more), the payment ID, a refund ID, the idempotency key, a metadata value, or any part of the reference or user ID (3 characters or more). It ignores case, outer spaces and a leading `#`.',
+          'Matches the end of the order ID (8 characters or more), the payment ID, a refund ID, a provider’s refund ID that the order has seen, the idempotency key, a metadata value, or any part of the reference or user ID (3 characters or more). It ignores case, outer spaces and a leading `#`.',
       }),
     ),
     changedFrom: moment(
-      'Finds the orders that were placed or have changed at this time or later. A refund or a dispute is a change too, although it leaves updatedAt as it is. A change can commit after a later one, so let the periods of two requests overlap.',
+      'Finds the orders that were placed or have changed at this time or later. A refund, a dispute, a cancel request and a redaction are changes too, although they leave updatedAt as it is. A change can commit after a later one, so let the periods of two requests overlap.',
     ),
   },
   { additionalProperties: false },

@@ -65,7 +65,7 @@ export const placeOrderBody = (maxAmount: number) =>
       ),
       returnUrl: optionalText(
         ORDER_LIMITS.returnUrlLength,
-        'Where the customer goes after approving a pending payment.',
+        'Where the customer goes after approving a pending payment. The demo service adds `orderId` to its query, unless the query has one. Stripe does not add it.',
         {
           pattern: `^$|${ABSOLUTE_URL}`,
           examples: ['https://shop.example.com/checkout/done'],

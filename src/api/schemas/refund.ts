@@ -31,7 +31,7 @@ export const RefundBody = Type.Object(
       Type.String({
         pattern: '^REF-[0-9a-f]{32}$',
         description:
-          'The ID of the failed refund that this one pays. Without it, that refund stays owed until an operator decides.',
+          'The ID of the failed refund that this one pays. A larger amount than it still owes gets `409 refund-not-owed`. Without this field, that refund stays owed until an operator decides.',
       }),
     ),
     who: Who,

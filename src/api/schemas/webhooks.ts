@@ -14,7 +14,7 @@ const url = Type.String({
   minLength: 1,
   maxLength: 2_048,
   description:
-    'The http or https URL that receives the events. A user name and password in it are sent as Basic credentials. Responses show `***` in their place, and an update with that URL keeps them.',
+    'The http or https URL that receives the events. A percent-encoded user name and password in it are sent as Basic credentials. Responses show `***` in their place, and an update with that URL keeps them.',
 });
 
 const events = (description: string) =>

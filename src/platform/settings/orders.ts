@@ -89,7 +89,7 @@ export const ORDERS = {
   }),
   maxAmount: setting('MAX_AMOUNT', integer(DEFAULT_MAX_AMOUNT, 1, LARGEST_AMOUNT), {
     usedBy: ['api'],
-    description: 'The largest amount of a new order, in minor units.',
+    description: 'The largest amount of a new order, in minor units, up to 2^53 - 1.',
   }),
   orderDefaults: setting('ORDER_DEFAULTS', optionalFlag, {
     usedBy: ['api'],

@@ -35,7 +35,10 @@ export const PROXY_ADDRESSES = {
   }),
   noProxy: readElsewhere('NO_PROXY', {
     usedBy: PROXY_USERS,
-    description: 'Comma-separated hosts to call directly.',
+    description: [
+      'Comma-separated hosts to call directly. It takes no subnets, and 127.0.0.1 is exempt only if you list it.',
+      'If the proxy inspects TLS, set NODE_EXTRA_CA_CERTS.',
+    ],
   }),
 };
 

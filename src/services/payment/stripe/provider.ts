@@ -29,6 +29,12 @@ const MAX_KEY_LENGTH = 255;
  */
 const isToken = (paymentMethod: string): boolean => paymentMethod.startsWith('ctoken_');
 
+/**
+ * To run `conformance payment` against a service with this provider, set its `PAYMENT_TOKEN` and add these options:
+ *
+ *     --capabilities pending,capture,refunds,changes --patience 30 --good-method pm_card_visa
+ *     --declined-method pm_card_visa_chargeDeclined --pending-method pm_card_authenticationRequired
+ */
 export function createStripeProvider(
   config: Config,
   log: Log,
