@@ -25,7 +25,11 @@ describe('the error reference', () => {
 
   it('names every problem of the services in their contract', () => {
     const page = readPage('downstream.md');
-    const missing = Object.values({ ...PAYMENT_PROBLEMS, ...INVENTORY_PROBLEMS, ...SERVICE_PROBLEMS })
+    const missing = Object.values({
+      ...PAYMENT_PROBLEMS,
+      ...INVENTORY_PROBLEMS,
+      ...SERVICE_PROBLEMS,
+    })
       .map(({ status, slug }) => `${status} ${slug}`)
       .filter((name) => !page.includes(`\`${name}\``));
 
