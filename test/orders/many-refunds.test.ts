@@ -3,6 +3,7 @@ import pg from 'pg';
 import type { ReportedRefund } from '../../src/domain/payment-contract.ts';
 import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import { withPayment } from '../../src/orders/store/order-rows.ts';
 import { refundKeyOf } from '../../src/orders/store/refund-rows.ts';
 import { createRefundStore } from '../../src/orders/store/refunds.ts';
 import type { RefundStore } from '../../src/orders/store/refunds.ts';
@@ -83,6 +84,28 @@ describe('an order with many refunds', () => {
       assert.ok(many < 11 * few, `${few} bytes for 10 refunds, and ${many} for 100`);
     });
   }
+
+  it('does not sort all refunds of its payment again for each refund', async () => {
+    async function timesReadWith(count: number): Promise<number> {
+      const { order, refunds } = (await mirror.store.read(await orderWith(count)))!;
+      const payment = order.payment!;
+      let reads = 0;
+      const providerRefunds = payment.view.providerRefunds.map((one) => ({
+        ...one,
+        get createdAt() {
+          reads += 1;
+          return one.createdAt;
+        },
+      }));
+      const paid = refunds.map((one) => ({ ...one, status: 'confirmed' as const, steps: null }));
+      withPayment(order, paid, { ...payment, view: { ...payment.view, providerRefunds } });
+      return reads;
+    }
+
+    const [few, many] = [await timesReadWith(10), await timesReadWith(100)];
+
+    assert.ok(many < 20 * few, `${few} reads for 10 refunds, and ${many} for 100`);
+  });
 
   it('shows each refund with what the payment of its own order reports', async () => {
     const [first, unread] = [await orderWith(2), await insertOrder(pool, 'demo')];

@@ -183,18 +183,21 @@ export const failureCodeOf = (reported: ReportedRefund | undefined): string | un
  * may list them in any order.
  */
 export const providerRefundsOf = (record: PaymentRecord | null): ReportedRefund[] =>
-  (record?.view.providerRefunds ?? []).toSorted(
-    (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),
-  );
+  (record?.view.providerRefunds ?? []).toSorted(oldestFirst);
 
+const oldestFirst = (one: ReportedRefund, other: ReportedRefund): number =>
+  Date.parse(one.createdAt) - Date.parse(other.createdAt);
+
+/** The account calls this for each own refund, so it sorts only the few that remain. */
 export function dashboardRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
-  return providerRefundsOf(record)
+  return (record?.view.providerRefunds ?? [])
     .filter(isDashboardRefund)
     .filter(
       ({ id, createdAt }) =>
         Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
         Date.parse(createdAt) > since.getTime() - CLOCK_SKEW_MS,
-    );
+    )
+    .sort(oldestFirst);
 }
 
 /** The dashboard refunds that may be an own one's money: they came after it, and no operator has ruled them out. */
