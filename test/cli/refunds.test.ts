@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
 import { heal } from '../support/heal.ts';
+import { startServer } from '../support/local-server.ts';
 import { ended } from '../support/money.ts';
 import { sharedStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
@@ -274,4 +275,48 @@ describe('the command line, after the order', () => {
       assert.match(ran.err, says);
     });
   }
+});
+
+describe('ops list-refunds', () => {
+  const at = '2026-01-01T00:00:00.000Z';
+  const refundOf = (orderId: string) => ({
+    orderId,
+    refundId: `REF-${orderId}`,
+    amount: 100,
+    currency: 'USD',
+    status: 'pending',
+    needsAttention: true,
+    items: [],
+    steps: [],
+    createdAt: at,
+  });
+  const orderOf = (orderId: string) => ({
+    orderId,
+    currency: 'USD',
+    moneyActions: [{ action: 'lift', refundId: `REF-${orderId}`, who: 'ada', why: orderId, at }],
+  });
+
+  it('reads the orders in one page, and only those singly that the page lacks', async () => {
+    const bodies: Record<string, object> = {
+      '/refunds/needing-attention': { refunds: ['a', 'b', 'c'].map(refundOf) },
+      '/orders': { orders: ['other', 'c', 'b'].map(orderOf), nextCursor: 'more' },
+      '/orders/a': orderOf('a'),
+    };
+    const asked: string[] = [];
+    const api = await startServer(({ url = '' }, response) => {
+      asked.push(url);
+      response.writeHead(200, { 'content-type': 'application/json' });
+      response.end(JSON.stringify(bodies[url.replace(/\?.*/, '')] ?? {}));
+    });
+    const env = { ORDER_SAGA_URL: api.url, ORDER_SAGA_OPERATOR_TOKEN: 't' };
+
+    const { out } = await command(env, ['ops', 'list-refunds']).finally(api.close);
+
+    assert.deepEqual(asked.slice(1), [
+      '/refunds/needing-attention',
+      '/orders?attention=true&limit=100',
+      '/orders/a',
+    ]);
+    assert.deepEqual(out.match(/(?<=lift at .* by ada: ).*/g), ['a', 'b', 'c']);
+  });
 });

@@ -129,12 +129,7 @@ export async function listStuckRefunds(context: Context): Promise<ExitCode> {
     terminal.out(JSON.stringify({ refunds }));
     return EXIT.done;
   }
-  const orders: OrderDocument[] = [];
-  for (const orderId of new Set(refunds.map((one) => one.orderId))) {
-    const order = await readOrder(api, orderId);
-    if (order === undefined) break;
-    orders.push(order);
-  }
+  const orders = await ordersOfStuck(api, refunds);
   const overpaid = orders.flatMap((order) =>
     overpaidLines(order).map((line) => `${order.orderId}: ${plain(line)}`),
   );
@@ -146,6 +141,23 @@ export async function listStuckRefunds(context: Context): Promise<ExitCode> {
     [...hints, ...orders.flatMap(overpaidHints)],
   );
   return EXIT.done;
+}
+
+/** One page has all of them, unless more orders than fit on it need an operator. */
+async function ordersOfStuck(
+  api: Api,
+  refunds: readonly RefundDocument[],
+): Promise<OrderDocument[]> {
+  const filter = { attention: true, limit: MAX_STUCK_REFUNDS };
+  const page = await unlessFailed(ask(api, (shop, options) => shop.orders.page(filter, options)));
+  const orders: OrderDocument[] = [];
+  for (const orderId of new Set(refunds.map((one) => one.orderId))) {
+    const order =
+      page?.orders.find((one) => one.orderId === orderId) ?? (await readOrder(api, orderId));
+    if (order === undefined) break;
+    orders.push(order);
+  }
+  return orders;
 }
 
 function showList(terminal: Terminal, lines: readonly string[], hints: readonly string[]): void {
