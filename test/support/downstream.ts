@@ -11,6 +11,8 @@ export type Operation = 'charge' | 'capture' | 'refund' | 'reserve' | 'release';
 export interface ServiceFault {
   readonly operation: Operation;
   readonly orderId?: string;
+  /** Names an order that has no ID yet. */
+  readonly description?: string;
   readonly fault: 'error-before' | 'drop-before' | 'drop-after' | 'delay-after' | 'hold';
   readonly times?: number;
   readonly delayMs?: number;

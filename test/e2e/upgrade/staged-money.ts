@@ -316,10 +316,11 @@ export async function stageMoney(system: System, release: Release): Promise<Stag
   return staged;
 }
 
-async function placeFor(system: System, { body, fault }: MoneyScenario): Promise<string> {
-  // The id is not known yet, so the fault applies to any order at first.
-  const removeFault = fault && (await addFaults(system.payment, [fault]));
-  const { orderId } = await place(system, body);
+async function placeFor(system: System, { name, body, fault }: MoneyScenario): Promise<string> {
+  // A fault for all orders would also reject the next poll of each pending refund.
+  const named = fault && { description: name };
+  const removeFault = fault && (await addFaults(system.payment, [{ ...fault, ...named }]));
+  const { orderId } = await place(system, { ...body, ...named });
   await (fault ? untilStuck(system, compensationOf(orderId)) : ended(system, orderId));
   await removeFault?.();
   return orderId;
