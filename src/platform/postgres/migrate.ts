@@ -3,7 +3,7 @@ import { applyMigrations, migratorOf } from '../../saga/internal/index.ts';
 import type { Migrations } from '../../saga/internal/index.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { DatabaseClient } from './client.ts';
-import { requireNoOlderProcess } from './older-processes.ts';
+import { requireNoUnsafeProcess } from './older-processes.ts';
 import { CONNECT_TIMEOUT_MS } from './pool.ts';
 import { giveMissingRights, missingRights } from './table-rights.ts';
 import type { MissingRights } from './table-rights.ts';
@@ -48,8 +48,9 @@ export async function migrate(
     throw new Error(`The database for ${database} can't be used: ${reasonOf(cause)}`, { cause });
   });
   try {
-    if (database === 'orders')
-      await requireNoOlderProcess(client, (await schemaVersions(database, client)).has);
+    // No process can be using an empty schema, so one that is connected has another schema of this database.
+    if (database === 'orders' && (await schemaVersions(database, client)).has > 0)
+      await requireNoUnsafeProcess(client);
     const applied = await applyMigrations(client, () => migrationsOf(database, client));
     await giveMissingRights(client, await migrationsOf(database, client), FIRST_TABLES[database]);
     if (database === 'orders') await addOlderOrdersToSearch(client);

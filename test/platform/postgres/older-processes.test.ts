@@ -13,8 +13,8 @@ const MIGRATIONS = {
   table: 'schema_versions',
 };
 
-/** The schema before the migration that raises the level, and the one before there was a level. */
-const [BEFORE_RAISE, BEFORE_SETTINGS] = [28, 6];
+/** The schemas before and after the migration that raises the level, and the one before there was a level. */
+const [BEFORE_RAISE, AFTER_RAISE, BEFORE_SETTINGS] = [28, 29, 6];
 
 describe('order-saga migrate, beside older processes,', () => {
   let database: TestDatabase;
@@ -47,7 +47,7 @@ describe('order-saga migrate, beside older processes,', () => {
     for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
   });
 
-  it('gives a new database the level that the last release reads', async () => {
+  it('gives a new database the highest level', async () => {
     assert.equal(await level(), 5);
   });
 
@@ -63,7 +63,7 @@ describe('order-saga migrate, beside older processes,', () => {
     });
   }
 
-  for (const name of ['api', 'worker', 'outcomes', 'api level 3', 'worker level 4']) {
+  for (const name of ['api', 'worker', 'outcomes', 'api level 3', 'worker level 5']) {
     it(`changes nothing while "order-saga ${name}" is connected, and names it`, async () => {
       await goBackTo(BEFORE_RAISE - 1, 2);
       await connect(`order-saga ${name}`);
@@ -97,19 +97,26 @@ describe('order-saga migrate, beside older processes,', () => {
     assert.match((await migrate(url.href)).err, /"order-saga worker" \(1 connection\)/);
   });
 
-  it('does not look once the level is raised', async () => {
-    await goBackTo(BEFORE_RAISE, 5);
-    await connect('order-saga outcomes');
+  it('changes nothing although the level is raised', async () => {
+    await goBackTo(AFTER_RAISE);
+    await connect('order-saga worker level 5');
+
+    assert.deepEqual([(await migrate()).exitCode, await version()], [1, AFTER_RAISE]);
+  });
+
+  it('fills an empty schema, which no process can be using', async () => {
+    await goBackTo(0);
+    await connect('order-saga worker level 5');
 
     assert.equal((await migrate()).exitCode, 0);
   });
 
-  it('ignores later processes, the library, other programs and other databases', async () => {
+  it('ignores the last release, the library, other programs and other databases', async () => {
     await goBackTo(BEFORE_RAISE, 2);
     const other = await createDatabase('orders');
     cleanUps.push(other.drop);
     await connect('order-saga worker', other.url);
-    const names = ['order-saga api level 5', 'order-saga payment', 'my order-saga api'];
+    const names = ['order-saga api 0.8.0', 'order-saga payment', 'my order-saga api'];
     for (const name of [connectionName('api'), connectionName('worker'), ...names])
       await connect(name);
     cleanUps.push(listenForOutcomes(database.url, assert.ifError).close);
