@@ -71,7 +71,7 @@ const RESEND = `
     returning d.*
   ),
   enabled as (
-    update webhook_endpoints set status = 'enabled', paused_until = null
+    update webhook_endpoints set status = 'enabled'
     where endpoint_id = $2 and status <> 'deleted' and exists (select from resent)
   )
   ${select('resent')}`;

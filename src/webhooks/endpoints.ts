@@ -70,7 +70,7 @@ const UPDATE = `
   with updated as (
     update webhook_endpoints set url = coalesce($3, url), credentials = case when $4 then credentials else $5 end,
       events = coalesce($6, events), status = coalesce($7, status),
-      is_switched_off = coalesce($7 = 'disabled', is_switched_off), paused_until = null
+      is_switched_off = coalesce($7 = 'disabled', is_switched_off)
     where ${OF_TENANT} and endpoint_id = $2 returning ${COLUMNS}
   ),
   resumed as (delete from webhook_failures where endpoint_id = (select id from updated) and coalesce($3, $7) is not null)

@@ -12,7 +12,6 @@ import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
 import { createHeldCallStore, stepOfCall } from '../../src/orders/store/held-calls.ts';
 import type { MoneyCall } from '../../src/orders/store/held-calls.ts';
-import { retryTerms } from '../../src/orders/store/refund-rows.ts';
 import { withGuardedCalls } from '../../src/worker/guarded-calls.ts';
 import { LIMITS, SILENT } from '../support/orders.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -242,7 +241,7 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
         action: 'retry',
         ...BY,
         at: new Date().toJSON(),
-        terms: retryTerms(['re_1']),
+        terms: { inAdditionTo: ['re_1'] },
       };
       const call = await aRefund({ state: 'stuck', interventions: [retry] });
       const named = reported(300, { id: 're_1' });

@@ -3,7 +3,6 @@ import { instructionOf, isDashboardRefund, providerRefundsOf } from '../../domai
 import { formatMoney } from '../../domain/money.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
-import { retryTerms } from '../../orders/store/refund-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { targetOf } from '../../saga/internal/index.ts';
@@ -129,7 +128,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       const row = await rowOf(context, asked);
       // What its hold has declared to be other money stays so.
       const named = new Set([...(row.hold?.inAdditionTo ?? []), ...inAdditionTo]);
-      const command = { step, ...by, terms: retryTerms([...named]) };
+      const command = { step, ...by, terms: { inAdditionTo: [...named] } };
       if (targetOf(row.steps ?? [], { ...command, action: 'retry' }, 'state')?.name === 'refund') {
         if (row.hold ? liftHold : inAdditionTo.length > 0) requireSendable(refund, inAdditionTo);
         await liftForRetry(context, asked, row.hold);

@@ -146,12 +146,6 @@ export function refundStatusOf({ status, failedLaterAt }: RefundRow): RefundStat
 export const moneyStepOf = ({ steps }: Pick<RefundRow, 'steps'>): StepRecord | undefined =>
   steps?.find(({ name }) => name === 'refund');
 
-/** The terms of a refund's retry. In a rolling deploy, an older worker would pay a duplicate after one without `bulk`. */
-export const retryTerms = (inAdditionTo: readonly string[] = []): object => ({
-  bulk: true,
-  ...(inAdditionTo.length > 0 && { inAdditionTo }),
-});
-
 /** The dashboard refunds that a retry or a resolve has named. Anyone with access to Temporal can send terms in another form. */
 export function inAdditionToOf({ terms }: { readonly terms?: object }): string[] {
   const { inAdditionTo } = Object(terms) as { readonly inAdditionTo?: unknown };

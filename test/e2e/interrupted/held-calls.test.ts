@@ -114,11 +114,6 @@ describe('a stuck call that returns money of an order of 3000', () => {
       const [, hint = ''] = /owed both, \$11\.00 in all: npx order-saga (.*) "…"/.exec(err) ?? [];
       assert.match((await order.cli(...hint.split(' '), 'owed')).out, /in addition to re_/);
       await assertRefunded(order, [100, 700, 1_000]);
-      const { rows } = await stack.ordersPool.query(
-        `select distinct terms -> 'bulk' as bulk from operator_actions where saga_id = $1`,
-        [refund.refundId],
-      );
-      assert.deepEqual(rows, [{ bulk: true }]);
     });
   });
 
