@@ -148,6 +148,7 @@ async function ordersOfStuck(
   api: Api,
   refunds: readonly RefundDocument[],
 ): Promise<OrderDocument[]> {
+  if (refunds.length === 0) return [];
   const filter = { attention: true, limit: MAX_STUCK_REFUNDS };
   const page = await unlessFailed(ask(api, (shop, options) => shop.orders.page(filter, options)));
   const orders: OrderDocument[] = [];
