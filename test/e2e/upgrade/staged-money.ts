@@ -317,12 +317,16 @@ export async function stageMoney(system: System, release: Release): Promise<Stag
 }
 
 async function placeFor(system: System, { name, body, fault }: MoneyScenario): Promise<string> {
+  if (fault === undefined) {
+    const { orderId } = await place(system, body);
+    await ended(system, orderId);
+    return orderId;
+  }
   // A fault for all orders would also reject the next poll of each pending refund.
-  const named = fault && { description: name };
-  const removeFault = fault && (await addFaults(system.payment, [{ ...fault, ...named }]));
-  const { orderId } = await place(system, { ...body, ...named });
-  await (fault ? untilStuck(system, compensationOf(orderId)) : ended(system, orderId));
-  await removeFault?.();
+  const removeFault = await addFaults(system.payment, [{ ...fault, description: name }]);
+  const { orderId } = await place(system, { ...body, description: name });
+  await untilStuck(system, compensationOf(orderId));
+  await removeFault();
   return orderId;
 }
 
