@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { atExit } from '../support/cleanup.ts';
 import type { TcpProxy } from '../support/tcp-proxy.ts';
@@ -33,7 +34,12 @@ export async function workerInNamespace(rig: Rig): Promise<SilentLink> {
     });
   };
   await ip(`netns add ${id}`);
-  const removeNamespace = atExit(() => spawnSync('ip', ['netns', 'del', id]));
+  // A link that is down loses its route. Without this one, retransmissions would leave by the machine's default route.
+  const blackhole = `blackhole ${address(0)}/30 metric 1000`;
+  const removeNamespace = atExit(() => {
+    for (const command of [`link del ${ours}`, `route del ${blackhole}`, `netns del ${id}`])
+      spawnSync('ip', command.split(' '));
+  });
   const proxies: TcpProxy[] = [];
   const remove = async (): Promise<void> => {
     await worker?.kill();
@@ -42,6 +48,7 @@ export async function workerInNamespace(rig: Rig): Promise<SilentLink> {
   };
   let worker: Awaited<ReturnType<Rig['another']>> | undefined;
   try {
+    await ip(`route add ${blackhole}`);
     await ip(`link add ${ours} type veth peer name ${theirs} netns ${id}`);
     await ip(`addr add ${address(1)}/30 dev ${ours}`);
     await ip(`link set ${ours} up`);
@@ -79,7 +86,13 @@ export async function workerInNamespace(rig: Rig): Promise<SilentLink> {
     throw error;
   }
   return {
-    close: () => ip(`link set ${ours} down`),
+    close: async () => {
+      await ip(`link set ${ours} down`);
+      await assert.rejects(
+        ip(`route get ${address(2)}`),
+        'The worker’s address still has a route.',
+      );
+    },
     heal: () => ip(`link set ${ours} up`),
     remove,
   };
