@@ -15,8 +15,8 @@ import type { Servers } from './servers.ts';
 /** Every guarantee that holds on the dev server must also hold on a cluster. */
 const TESTS = ['test/e2e/{.,cluster,interrupted}/*.test.ts'];
 
-/** They need the dev server's Web UI, or kill Temporal, which no launcher would restart here. */
-const IGNORED = 'test/e2e/{guides,managed-servers,readme}.test.ts';
+/** They need the dev server's Web UI or its database file, or kill Temporal, which no launcher would restart here. */
+const IGNORED = 'test/e2e/{guides,managed-servers,readme,restores}.test.ts';
 
 const started = Date.now();
 const say = (line: string): void => {
