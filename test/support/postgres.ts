@@ -17,12 +17,16 @@ interface Server {
   readonly stop: () => Promise<void>;
 }
 
+/** How long a test's pool waits on a busy machine. */
+const TIMEOUT_MS = 60_000;
+
 let starting: Promise<Server> | undefined;
 const templates = new Map<DatabaseName, Promise<string>>();
 
 /** A migrated database for one test file, copied from a template. */
 export interface TestDatabase {
   readonly url: string;
+  /** Gives a statement a minute. On a busy machine, a bulk insert can exceed the product's ten seconds. */
   readonly pool: pg.Pool;
   /** Affects only sessions that begin later. */
   readonly makeReadOnly: (isReadOnly: boolean) => Promise<void>;
@@ -37,7 +41,7 @@ export async function createDatabase(name: DatabaseName): Promise<TestDatabase> 
   const database = `${name}_${randomUUID().replaceAll('-', '')}`;
   await admin(server, `create database ${database} template ${template}`);
   const url = server.url(database);
-  const pool = openPool(url);
+  const pool = openPool(`${url}&statement_timeout=${TIMEOUT_MS}&query_timeout=${TIMEOUT_MS}`);
   const makeReadOnly = (isReadOnly: boolean): Promise<void> =>
     admin(server, `alter database ${database} set default_transaction_read_only = ${isReadOnly}`);
   const setDateStyle = (style: string): Promise<void> =>
@@ -59,7 +63,7 @@ export function openPool(connectionString: string, options: Partial<PoolOptions>
     max: 20,
     applicationName: 'order-saga test',
     onIdleError: () => undefined,
-    connectTimeoutMs: 60_000,
+    connectTimeoutMs: TIMEOUT_MS,
     ...options,
   });
 }

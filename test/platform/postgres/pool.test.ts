@@ -43,6 +43,16 @@ describe('a pool of connections', () => {
     });
   }
 
+  it('limits a statement to ten seconds, and to a minute in a test’s own pool', async () => {
+    const pool = poolOn(database.url);
+
+    const product = await pool.query('show statement_timeout').finally(() => pool.end());
+    const test = await database.pool.query('show statement_timeout');
+
+    assert.deepEqual(product.rows, [{ statement_timeout: '10s' }]);
+    assert.deepEqual(test.rows, [{ statement_timeout: '1min' }]);
+  });
+
   it('rejects callers at once when its queue is full, and serves the others', async () => {
     const pool = poolOn(database.url);
 
