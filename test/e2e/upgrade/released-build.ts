@@ -15,7 +15,7 @@ export interface Release {
   readonly node?: number;
 }
 
-export const LAST_RELEASE: Release = { format: 9, commit: 'a7e0a208' };
+export const LAST_RELEASE: Release = { format: 10, commit: '47d5d480' };
 
 /** One release for each data format, oldest first. */
 const FORMATS: readonly Release[] = [
@@ -27,6 +27,7 @@ const FORMATS: readonly Release[] = [
   { format: 6, commit: '6c75c5b1' },
   { format: 7, commit: '65855552' },
   { format: 8, commit: 'f6cae469' },
+  { format: 9, commit: 'a7e0a208' },
   LAST_RELEASE,
 ];
 

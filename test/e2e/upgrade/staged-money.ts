@@ -1,6 +1,7 @@
 /** What format 3 and later can leave behind: money that has changed at the provider, resolves, and returns of single units. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
+import type { RefundDocument } from '../../../src/orders/documents.ts';
 import { ORDER, SOLD_OUT } from '../../faults/orders.ts';
 import type { ServiceFault } from '../../support/downstream.ts';
 import { ended } from '../../support/money.ts';
@@ -24,7 +25,7 @@ export interface MoneyScenario {
   readonly name: string;
   /** The oldest format that can create it. Default 3. */
   readonly format?: number;
-  /** The newest such format. From format 4, a resolve has terms, and counts in another way. */
+  /** The newest such format. From format 4, a resolve has terms. From format 10, only a decision replaces a refund. */
   readonly lastFormat?: number;
   readonly body: object;
   /** Makes the order's compensation stuck. Without it, the order ends before the first phase. */
@@ -93,6 +94,40 @@ async function liftHold(system: System, orderId: string): Promise<void> {
 
   assert.equal((await retry()).status, 409);
   assert.equal((await retry({ liftHold: true })).status, 202);
+}
+
+const asOperator = (system: System, path: string, body = {}) =>
+  system.send(path, { token: 'ops-token', body: { why: 'by hand', ...body } });
+
+async function refundsOf(system: System, orderId: string): Promise<RefundDocument[]> {
+  return (await system.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
+}
+
+/** At the provider, a refund of 300 fails, and one of 200 follows. */
+async function failAndRefundLess(system: System, orderId: string): Promise<void> {
+  await atProvider('refunds', { amount: 300 })(system, orderId);
+  await atProvider('refund-result', { status: 'failed' })(system, orderId);
+  await atProvider('refunds', { amount: 200 })(system, orderId);
+}
+
+async function decideThatPaid(system: System, orderId: string): Promise<void> {
+  const asking = async () =>
+    (await refundsOf(system, orderId)).find(({ debt }) => debt?.next.do === 'decide');
+  await until(async () => (await asking()) !== undefined);
+  const { refundId, debt } = (await asking())!;
+  const path = `/orders/${orderId}/refunds/${refundId}/decide`;
+  const { status, text } = await asOperator(system, path, { paidBy: debt!.next.about });
+  assert.equal(status, 200, text);
+}
+
+async function withdrawStuckRefund(system: System, orderId: string): Promise<void> {
+  await addFaults(system.payment, [
+    { operation: 'refund', fault: 'error-before', status: 422, orderId },
+  ]);
+  const { json } = await requestRefund(system, orderId, { amount: 300 }, 'respond-async');
+  const path = `/orders/${orderId}/refunds/${String(json['refundId'])}`;
+  await until(async () => (await asOperator(system, `${path}/withdraw`)).status === 202);
+  await until(async () => (await system.get(path)).json['failureCode'] === 'withdrawn');
 }
 
 const SCENARIOS: readonly MoneyScenario[] = [
@@ -230,18 +265,54 @@ const SCENARIOS: readonly MoneyScenario[] = [
   },
   {
     name: 'a failed refund that a later one has replaced in part, as no new one does',
+    lastFormat: 9,
     body: ORDER,
     beforeUpgrade: {
-      act: async (system, orderId) => {
-        await atProvider('refunds', { amount: 300 })(system, orderId);
-        await atProvider('refund-result', { status: 'failed' })(system, orderId);
-        await atProvider('refunds', { amount: 200 })(system, orderId);
-      },
+      act: failAndRefundLess,
       shows: { amountRefunded: 200 },
     },
     afterUpgrade: {
       act: atProvider('refunds', { amount: 50 }),
       shows: { amountRefunded: 250, amountsOwed: [100] },
+    },
+    units: 1,
+  },
+  {
+    name: 'a failed refund that waits for a decision',
+    format: 10,
+    body: ORDER,
+    beforeUpgrade: { act: failAndRefundLess, shows: { amountRefunded: 200, amountsOwed: [300] } },
+    afterUpgrade: { act: decideThatPaid, shows: { amountRefunded: 200, amountsOwed: [100] } },
+    units: 1,
+  },
+  {
+    name: 'a failed refund that a decision has paid in part, and whose rest is then replaced',
+    format: 10,
+    body: ORDER,
+    beforeUpgrade: {
+      act: async (system, orderId) => {
+        await failAndRefundLess(system, orderId);
+        await decideThatPaid(system, orderId);
+      },
+      shows: { amountRefunded: 200, amountsOwed: [100] },
+    },
+    afterUpgrade: {
+      act: async (system, orderId) => {
+        const failed = (await refundsOf(system, orderId)).find(({ status }) => status === 'failed');
+        await refund({ replaces: failed!.refundId })(system, orderId);
+      },
+      shows: { amountRefunded: 300, amountsOwed: [] },
+    },
+    units: 1,
+  },
+  {
+    name: 'a withdrawn refund, whose amount is then refunded at the provider',
+    format: 10,
+    body: ORDER,
+    beforeUpgrade: { act: withdrawStuckRefund, shows: { amountPending: 0, amountsOwed: [] } },
+    afterUpgrade: {
+      act: atProvider('refunds', {}),
+      shows: { amountRefunded: ORDER.amount, amountsOwed: [], attention: [] },
     },
     units: 1,
   },
