@@ -15,6 +15,7 @@ import { submit } from './orders/submit.ts';
 import type { Submission } from './orders/submit.ts';
 import { addStandaloneCommands } from './standalone-commands.ts';
 import { stepParser } from './step-argument.ts';
+import { rejectSwallowedOptions } from './swallowed-options.ts';
 
 const SERVERS_HELP = `
 Set ORDER_SAGA_URL to the API's address, ORDER_SAGA_TOKEN to a tenant token, and for operator commands
@@ -44,6 +45,7 @@ Examples:
 ${SERVERS_HELP}
 ${EXIT_CODES_HELP}`,
     );
+  program.hook('preAction', rejectSwallowedOptions);
   const envFileWarnings = addEnvFileOption(program);
   addStandaloneCommands(program, runStandalone);
 

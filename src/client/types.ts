@@ -31,10 +31,18 @@ export interface WriteOptions extends CallOptions {
 export type NextAction = NonNullable<Order['nextAction']>;
 export type PlaceParams = Params<OrderBody>;
 
-export type RefundParams = Params<Omit<RefundBody, 'amount'>> & {
-  /** Minor units, or `'all'` for all that remains. With `replaces`, that is what the failed refund still owes. With `items`, the API rejects `'all'`. */
-  readonly amount: number | 'all';
-};
+export type RefundParams = Params<Omit<RefundBody, 'amount'>> &
+  (
+    | {
+        /** Minor units, or `'all'` for all that remains. With `items`, the API rejects `'all'`. */
+        readonly amount: number | 'all';
+      }
+    | {
+        /** The failed refund to pay. Without a number as the amount, all that it still owes is refunded. */
+        readonly replaces: string;
+        readonly amount?: never;
+      }
+  );
 
 export type ListParams = Params<
   Omit<ListQuery, 'limit' | 'attention'> & { readonly limit?: number; readonly attention?: boolean }

@@ -30,10 +30,17 @@ export function keyed(
   return { method: 'POST', idempotencyKey, waitSeconds };
 }
 
-/** JSON leaves out an undefined amount, which the API would take for "all that remains". */
+/** JSON leaves out a field that is undefined, and the API would then refund or restock all that remains. */
 export function refundBody(params: Partial<RefundParams> | undefined): object {
-  const { amount, ...rest } = params ?? {};
-  if (amount === 'all') return rest;
+  const given = params ?? {};
+  const { amount, ...rest } = given;
+  if (amount === 'all' || ('replaces' in given && !('amount' in given))) {
+    const lost = (['replaces', 'items'] as const).find((name) => name in rest && !rest[name]);
+    if (lost === undefined) return rest;
+    throw invalid(
+      `${lost} has no value. Give it one, or send a number as the amount. To refund all that remains, send amount 'all' without ${lost}.`,
+    );
+  }
   if (typeof amount === 'number' && Number.isSafeInteger(amount) && amount >= 0)
     return { amount, ...rest };
   const found = typeof amount === 'string' ? `the text "${String(amount)}"` : String(amount);

@@ -184,12 +184,32 @@ describe('the client’s writes', () => {
     );
   });
 
-  it('leave the amount of a replacement of all to the API', async () => {
+  for (const params of [{ amount: 'all', replaces: 'REF-0' }, { replaces: 'REF-0' }] as const) {
+    it(`leave the amount of ${JSON.stringify(params)} to the API`, async () => {
+      const { shop, received } = await stub(json(201, { ...REFUND, status: 'succeeded' }));
+
+      await shop.orders.refund('ORD-1', params, KEY);
+
+      assert.equal(received[0]?.body, '{"replaces":"REF-0"}');
+    });
+  }
+
+  it('do not refund everything because a field has lost its value', async () => {
     const { shop, received } = await stub(json(201, { ...REFUND, status: 'succeeded' }));
+    const refund = (params: object) => shop.orders.refund('ORD-1', params as RefundParams, KEY);
 
-    await shop.orders.refund('ORD-1', { amount: 'all', replaces: 'REF-0' }, KEY);
+    for (const lost of [undefined, null, '']) {
+      await assert.rejects(refund({ amount: 'all', replaces: lost }), /replaces has no value/);
+      await assert.rejects(refund({ replaces: lost }), /replaces has no value/);
+      await assert.rejects(refund({ amount: 'all', restock: true, items: lost }), /items has no/);
+      await assert.rejects(refund({ amount: lost, replaces: 'REF-0' }), /amount must be/);
+    }
+    await refund({ amount: 300, replaces: undefined, items: undefined });
 
-    assert.equal(received[0]?.body, '{"replaces":"REF-0"}');
+    assert.deepEqual(
+      received.map(({ body }) => body),
+      ['{"amount":300}'],
+    );
   });
 
   it('reject a bad amount, key, address or token before sending', async () => {

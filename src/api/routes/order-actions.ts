@@ -20,7 +20,7 @@ import {
   ACTION_STORED,
   AFTER_RESOLVE,
   OperatorBody,
-  requireOutsideForAmount,
+  requireCheckedAmount,
   RESOLVE_EXAMPLE,
   RESOLVE_FIELDS,
   resolverOf,
@@ -112,7 +112,7 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
       const { step, amount, paidOutside = false, liftHold = false } = request.body;
       const by = resolverOf(authentication.operatorOf(request), request.body);
       requirePlanned(order, step);
-      requireOutsideForAmount(paidOutside, amount);
+      requireCheckedAmount(request);
       if (step === 'payment') {
         const asked = compensationRequest(order, by, liftHold);
         return reply.code(202).send(await resolvePayment(context, asked, { paidOutside, amount }));

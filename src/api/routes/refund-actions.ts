@@ -21,7 +21,7 @@ import {
   AFTER_RESOLVE,
   OperatorBody,
   refundIds,
-  requireOutsideForAmount,
+  requireCheckedAmount,
   RESOLVE_EXAMPLE,
   RESOLVE_FIELDS,
   resolverOf,
@@ -159,7 +159,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
         paidOutside = false,
         liftHold = false,
       } = request.body;
-      requireOutsideForAmount(paidOutside, amount);
+      requireCheckedAmount(request);
       requireDashboardRefunds(order, inAdditionTo);
       if (inAdditionTo.length > 0) await requireNoOlderProcess(context);
       const read = (): ReturnType<typeof readRefund> => readRefund(context, request);

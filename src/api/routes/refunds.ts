@@ -143,16 +143,22 @@ function requireConsistent({ amount, restock, items, replaces }: RefundRequest['
   if (amount === 0) throw invalid('body/amount must be >= 1, unless "restock" is true.');
 }
 
-/** JavaScript sends NaN as null, and a bug or a proxy can lose a body. Neither should refund everything. */
+/**
+ * JavaScript sends NaN as null, a lookup may find nothing, and a bug or a proxy can lose a body. None of these should refund
+ * everything. Beside an amount, a null is only a field that the client has not set.
+ */
 function requireStatedAmount(request: RefundRequest): void {
   const { amount, items } = request.body;
-  if (items !== undefined && amount === undefined)
+  if (amount !== undefined) return;
+  if (items !== undefined)
     throw invalid(
       'body/amount is required with items. Send the money for these units, or 0 for none.',
     );
   const advice = 'Send an amount, or {} to refund all that remains.';
   if (!hasBody(request)) throw invalid(`The body must not be empty. ${advice}`);
   if (wasNull(request, 'amount')) throw invalid(`body/amount must not be null. ${advice}`);
+  const lost = ['replaces', 'items'].find((name) => wasNull(request, name));
+  if (lost) throw invalid(`body/${lost} must not be null without an amount. ${advice}`);
 }
 
 const hasBody = ({ headers }: FastifyRequest): boolean => headers['content-type'] !== undefined;

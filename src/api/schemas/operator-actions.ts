@@ -1,7 +1,9 @@
 /** What the routes that retry or resolve a stuck call have in common. */
+import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
+import { wasNull } from '../hooks/clean-requests.ts';
 import { invalid } from '../problems.ts';
 import { closed, optional, text, Who } from './common.ts';
 
@@ -57,7 +59,7 @@ export const RESOLVE_FIELDS = {
       maximum: LARGEST_AMOUNT,
       format: 'int64',
       description:
-        'With `paidOutside`: the debt’s `amountDue`, as you have seen it. Any other amount gets 409. It is required if less than a refund’s whole amount is due, unless you hold its call.',
+        'With `paidOutside`: the debt’s `amountDue`, as you have seen it. Any other amount gets 409, and null gets 400. It is required if less than a refund’s whole amount is due, unless you hold its call.',
     }),
   ),
 };
@@ -69,8 +71,13 @@ export const AFTER_RESOLVE =
 
 export const ACTION_PROBLEMS = ['card-data-refused', 'not-found'];
 
-/** @throws Problem if the resolve has an amount that it would not check. */
-export function requireOutsideForAmount(paidOutside: boolean, amount: number | undefined): void {
+/** @throws Problem if the resolve has an amount that it would not check, or a null that would settle all that is due. */
+export function requireCheckedAmount(
+  request: FastifyRequest<{ Body: { readonly paidOutside?: boolean; readonly amount?: number } }>,
+): void {
+  const { paidOutside, amount } = request.body;
   if (amount !== undefined && !paidOutside)
     throw invalid('body/amount is valid only with "paidOutside": true.');
+  if (paidOutside && wasNull(request, 'amount'))
+    throw invalid('body/amount must not be null with "paidOutside". Send the debt’s amountDue.');
 }

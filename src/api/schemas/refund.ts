@@ -11,7 +11,7 @@ export const RefundBody = Type.Object(
         maximum: LARGEST_AMOUNT,
         format: 'int64',
         description:
-          'Minor units. Default: all that has not been refunded, or with `replaces`, what that refund still owes. Required with `items`, and never null. 0 is valid only with `restock`.',
+          'Minor units. Default: all that has not been refunded, or with `replaces`, what that refund still owes. Required with `items`, or with a null `items` or `replaces`, and never null. 0 is valid only with `restock`.',
       }),
     ),
     reason: optionalText(

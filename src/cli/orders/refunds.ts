@@ -43,7 +43,14 @@ export async function refund(
   if (items !== undefined && amount === undefined)
     throw usageError('--item needs --amount: the money to refund for these units, or 0 for none.');
   const api = await apiFor(context, callerOf(options));
-  const params = { amount: amount ?? 'all', replaces, reason, restock, items, who } as const;
+  const params = {
+    amount: amount ?? 'all',
+    ...(replaces !== undefined && { replaces }),
+    ...(items && { items }),
+    reason,
+    restock,
+    who,
+  } as const;
   const { key, result } = await withKey(api, options, (shop, keyed) =>
     shop.orders.refund(orderId, params, keyed),
   );
