@@ -272,6 +272,9 @@ describe('step activities', () => {
     [{ success: false }, 'StepUnknown'],
     [{ error: 'card_expired' }, 'StepUnknown'],
     [{ error: { code: 7 } }, 'StepUnknown'],
+    [{ errors: [{ message: 'declined' }] }, 'StepUnknown'],
+    [{ declineCode: 'insufficient_funds' }, 'StepUnknown'],
+    [{ outcome: 'declined' }, 'StepUnknown'],
     ...[
       'refused',
       'rejected',
@@ -288,6 +291,8 @@ describe('step activities', () => {
     ...[
       'Captured',
       'submitted_for_settlement',
+      'settling',
+      'processed',
       'accepted',
       'active',
       'allocated',
@@ -300,6 +305,8 @@ describe('step activities', () => {
     [{ state: 'ok', success: true }, 'done'],
     [{ error: null }, 'done'],
     [{ error: [] }, 'done'],
+    [{ errors: [], declineCode: null, outcome: 'ok' }, 'done'],
+    [{ outcome: { type: 'authorized' } }, 'done'],
     [{ error: { code: 0, message: '' } }, 'done'],
   ] as const) {
     it(`takes a 201 of a bundled call with ${JSON.stringify(fields)} as ${expected}`, async () => {
@@ -336,7 +343,7 @@ describe('step activities', () => {
     }
   });
 
-  it('takes a hold as a success of a charge or a reservation, but not of a capture or a refund', async () => {
+  it('takes a hold as a success of an authorization or a reservation, but not of a charge, a capture or a refund', async () => {
     for (const status of [200, 201]) {
       for (const state of ['authorized', 'Authorised', 'held', 'requires_capture']) {
         const keys = { orderId: CHARGE.orderId, refundKey: REFUND.key };
@@ -350,7 +357,7 @@ describe('step activities', () => {
           await resultOf(() => run('refundAmount', { ...REFUND, amountMinor: 1_000 })),
         ];
 
-        assert.deepEqual(results, ['done', 'done', 'done', 'StepUnknown', 'StepUnknown']);
+        assert.deepEqual(results, ['done', 'StepUnknown', 'done', 'StepUnknown', 'StepUnknown']);
       }
     }
   });

@@ -81,7 +81,12 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
   const [authorized, charged] = [`authorize ${amount}`, `charge ${amount}`];
   const refunded = [authorized, charged, `refund ${amount}`];
   const authorize = async (order: TestOrder): Promise<void> =>
-    assertFields(await calls.authorize(order), 201, { chargeKey: order.key, amount });
+    assertFields(
+      await calls.authorize(order),
+      201,
+      { chargeKey: order.key, amount },
+      '/authorizations',
+    );
   return [
     check('authorize', 'places one hold and charges nothing', async (order) => {
       await concurrently(() => authorize(order));

@@ -3,15 +3,16 @@ import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { isDefiniteProblem, isDefiniteStatus } from '../../domain/rejections.ts';
 import type { Body, ServiceResponse } from './response.ts';
 
-/** Values of a `status` or `state` field that agree with a success. Any other word may be a decline. */
+/** Values of a `status`, `state` or `outcome` field that agree with a success. Any other word may be a decline. */
 const SUCCESSES: readonly string[] = [
   ...['ok', 'success', 'successful', 'succeeded', 'done', 'complete', 'completed', 'confirmed'],
   ...['created', 'accepted', 'approved', 'active', 'true', '200', '201'],
-  ...['charged', 'captured', 'submitted_for_settlement', 'paid', 'settled'],
+  ...['charged', 'captured', 'submitted_for_settlement', 'paid'],
+  ...['settled', 'settling', 'processed'],
   ...['reserved', 'allocated'],
 ];
 
-/** After a capture, a refund or a return, these say that nothing has moved. */
+/** After a charge, a capture, a refund or a return, these say that nothing has moved. */
 const AUTHORIZED: readonly string[] = ['authorized', 'authorised', 'held', 'requires_capture'];
 
 /** These are a success only of a refund or a return. After a charge or a reservation, they say that it is gone. */
@@ -22,6 +23,9 @@ const GIVEN_BACK: readonly string[] = [
   'restocked',
   'returned',
 ];
+
+/** A success leaves these fields out, or empty. */
+const FAILURE_FIELDS: readonly string[] = ['error', 'errors', 'declineCode'];
 
 interface ForwardCall {
   readonly path: string;
@@ -34,7 +38,7 @@ function isSuccess(value: unknown, { path }: Pick<ForwardCall, 'path'>): boolean
   // Go sends "" for a field that is not set.
   if (word === '' || SUCCESSES.includes(word)) return true;
   if (path.endsWith('/refunds') || path.endsWith('/returns')) return GIVEN_BACK.includes(word);
-  return AUTHORIZED.includes(word) && !path.endsWith('/capture');
+  return AUTHORIZED.includes(word) && !path.endsWith('/charges') && !path.endsWith('/capture');
 }
 
 /**
@@ -67,9 +71,12 @@ export function contradictionIn(
   call: Pick<ForwardCall, 'path'>,
 ): string | undefined {
   if (![200, 201, 203].includes(status)) return undefined;
-  if (!isEmpty(body['error'])) return 'it has an "error"';
+  const failure = FAILURE_FIELDS.find((one) => !isEmpty(body[one]));
+  if (failure !== undefined) return `its "${failure}" is not empty`;
   if (body['success'] === false) return 'its "success" is false';
-  const name = ['status', 'state'].find((one) => !isSuccess(body[one], call));
+  // Stripe's charge has an object as its `outcome`.
+  const names = ['status', 'state', ...(typeof body['outcome'] === 'string' ? ['outcome'] : [])];
+  const name = names.find((one) => !isSuccess(body[one], call));
   return (
     name &&
     `its "${name}" is ${wordOf(body[name])}, which is not a known success. A rejection needs its documented problem type, and a success needs no "${name}"`

@@ -229,27 +229,31 @@ describe('conformance of capabilities', () => {
     });
   }
 
-  it('a service whose capture says that the money is only authorized breaks capture', async () => {
-    const holding = await startService('payment', (deps) =>
-      createPaymentApp(deps, createDemoLedger(deps.pool), {}).addHook(
-        'onSend',
-        ({ url }, { statusCode }, body: string) => {
-          const isCapture = statusCode === 201 && url.endsWith('/capture');
-          return Promise.resolve(isCapture ? body.replace(/}$/, ',"state":"authorized"}') : body);
-        },
-      ),
-    );
-    try {
-      const [finding] = await runChecks(
-        checks(holding).filter(({ clause }) => clause === 'capture'),
+  for (const [path, clause, isKept] of [
+    ['/authorizations', 'authorize', true],
+    ['/capture', 'capture', false],
+    ['/charges', 'refund', false],
+  ] as const) {
+    it(`a service whose ${path} says that the money is only authorized ${isKept ? 'keeps' : 'breaks'} ${clause}`, async () => {
+      const holding = await startService('payment', (deps) =>
+        createPaymentApp(deps, createDemoLedger(deps.pool), {}).addHook(
+          'onSend',
+          ({ url }, { statusCode }, body: string) => {
+            const isMeant = statusCode === 201 && url.endsWith(path);
+            return Promise.resolve(isMeant ? body.replace(/}$/, ',"state":"authorized"}') : body);
+          },
+        ),
       );
+      try {
+        const [finding] = await runChecks(checks(holding).filter((one) => one.clause === clause));
 
-      assert.equal(finding?.isKept, false);
-      assert.match(finding.seen ?? '', /its "state" is authorized/);
-    } finally {
-      await holding.stop();
-    }
-  });
+        assert.equal(finding?.isKept, isKept);
+        assert.equal(/its "state" is authorized/.test(finding.seen ?? ''), !isKept);
+      } finally {
+        await holding.stop();
+      }
+    });
+  }
 
   describe('the command line', () => {
     const url = ['--url', 'http://own.test'];
