@@ -4,8 +4,10 @@ import Stripe from 'stripe';
 import { ApiError } from '../support/fake-stripe/account.ts';
 import { startFakeStripe } from '../support/fake-stripe/server.ts';
 import type { FakeStripe } from '../support/fake-stripe/server.ts';
+import type { Movement } from '../../src/domain/account/index.ts';
 import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
 import { command } from '../cli/command.ts';
+import { assertMovementsAddUp } from '../support/movements.ts';
 import { startStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
@@ -290,6 +292,28 @@ describe('an order whose money changes at Stripe', () => {
 
     stripe.account.dispute(intentOf(id), 'won');
     assert.equal((await refund(id, { amount: 1 })).status, 201);
+  });
+
+  it('has a net of 0 if Stripe gives back the refunded part of a lost dispute', async () => {
+    const from = new Date().toISOString();
+    const id = await place({ ...IN_STOCK, amount: 10_000 });
+    await refund(id, { amount: 3_000 });
+    stripe.account.dispute(intentOf(id));
+    await eventOf(id, 'order.disputed');
+    const lost = stripe.account.dispute(intentOf(id), 'lost');
+    await untilOrder(id, ({ dispute }) => dispute?.status === 'lost');
+
+    stripe.account.reinstate(lost, 3_000);
+
+    await untilOrder(id, ({ dispute }) => dispute?.amount === 7_000);
+    const { json } = await stack.get(`/orders/${id}/movements`);
+    assert.deepEqual(
+      (json['movements'] as Movement[]).map(({ kind, amount }) => `${kind} ${amount}`),
+      ['charge 10000', 'refund -3000', 'dispute -10000', 'dispute-returned 3000'],
+    );
+    assert.deepEqual((await read(id)).attention, []);
+    await assertExplained(id);
+    await assertMovementsAddUp(stack, from);
   });
 
   it('needs an operator if a bank debit succeeds after the resolve, and takes another resolve', async () => {

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { createExampleProvider } from '../../examples/payment-adapter/provider.ts';
+import { findDeployment } from '../../src/cli/deployment.ts';
+import { paymentChecks } from '../../src/cli/doctor/payment-checks.ts';
+import { USES } from '../../src/cli/used-settings.ts';
 import { buildAdapterApp } from '../../src/services/payment/adapter/app.ts';
 import type { Provider } from '../../src/services/payment/adapter/provider.ts';
 import { SILENT } from '../support/orders.ts';
@@ -47,6 +50,26 @@ describe("the adapter, with a shop's own provider,", () => {
 
     assert.deepEqual(await ledger(), ['charge 3000', 'refund 5']);
   });
+
+  for (const [what, methods, failed] of [
+    ['live without dispute', { isLive: true }, ['provider disputes']],
+    ['live with dispute', { isLive: true, dispute: () => Promise.resolve(undefined) }, []],
+    ['a trial without dispute', {}, []],
+  ] as const) {
+    it(`${failed.length > 0 ? 'fails' : 'passes'} doctor if that is ${what}`, async () => {
+      start(methods);
+      const url = await app.listen({ host: '127.0.0.1', port: 0 });
+
+      const checks = await paymentChecks(
+        await findDeployment({ PAYMENT_URL: url, ORDER_SAGA_URL: url }, USES.doctor),
+      );
+
+      assert.deepEqual(
+        checks.filter(({ state }) => state === 'fail').map(({ name }) => name),
+        failed,
+      );
+    });
+  }
 
   it('books nothing if a confirm returns another payment', async () => {
     start({

@@ -33,7 +33,22 @@ export async function paymentChecks(
     ...(isStripe ? [check('Stripe webhooks', 'See "API".', () => webhooks(api))] : []),
   ]);
   const report = await reading.catch(() => undefined);
-  return [settings, ...checks, ...findingChecks(report), ...eventsCheck(report)];
+  return [
+    settings,
+    ...checks,
+    ...findingChecks(report),
+    ...disputesCheck(report),
+    ...eventsCheck(report),
+  ];
+}
+
+function disputesCheck(report: Body | undefined): readonly Check[] {
+  if (report?.['hasDisputes'] !== false || report['livemode'] !== true) return [];
+  const found = fail(
+    'the provider has no "dispute" method, so a payment that the bank has taken back can also be refunded',
+    'Implement it. If the provider has no disputes, let it return undefined. See docs/your-shop.md#your-payment-provider.',
+  );
+  return [{ name: 'provider disputes', ...found }];
 }
 
 function eventsCheck(report: Body | undefined): readonly Check[] {

@@ -126,6 +126,34 @@ describe('the disputes of a payment of 1000', () => {
     assert.equal(await reported(), 'lost 1000, refunded 1000');
   });
 
+  for (const [what, status, refunded, credits, expected] of [
+    ['leave out a refund that Stripe gives back', 'lost', 300, [[300]], 700],
+    ['are empty if Stripe gives back a whole refund', 'lost', 1000, [[1000]], 0],
+    [
+      'convert each credit at its own rate',
+      'lost',
+      300,
+      [
+        [50, 0.5],
+        [200, 2],
+      ],
+      800,
+    ],
+    ['stay whole after a difference of exchange rates', 'lost', 0, [[7, 0.9]], 1000],
+    ['leave out no more than the refund', 'lost', 300, [[280, 0.9]], 700],
+    ['stay whole until Stripe gives the refund back', 'lost', 300, [], 1000],
+    ['stay whole while they are open', 'under_review', 300, [[300]], 1000],
+  ] as const) {
+    it(what, async () => {
+      if (refunded > 0) await service.refund(order, refunded);
+      const opened = dispute(status, 1000);
+      opened.balance_transactions.push({ amount: -1000 });
+      for (const [amount, rate] of credits) stripe.account.reinstate(opened, amount, rate);
+
+      assert.equal(await reported(), `${status} ${expected}, refunded ${refunded}`);
+    });
+  }
+
   it('keep a lost one after a later one is won', async () => {
     dispute('lost', 1000);
     dispute('won', 1000).is_charge_refundable = false;

@@ -235,6 +235,7 @@ export function createAccount(world: {
     dispute,
     disputes: disputes.all,
     disputeOf: disputes.of,
+    reinstate: disputes.reinstate,
     profile: () => ({ id: 'acct_fake', object: 'account', charges_enabled: fault === undefined }),
     /**
      * Fails every create, confirm and refund with this error, or with an error code such as `testmode_charges_only`.

@@ -22,7 +22,7 @@ export interface Dispute {
   readonly reason: string;
   readonly metadata: Readonly<Record<string, string>>;
   readonly payment_method_details: { readonly card: { readonly case_type: string } };
-  readonly balance_transactions: { readonly amount: number }[];
+  readonly balance_transactions: { readonly amount: number; readonly exchange_rate?: number }[];
   status: DisputeStatus;
   is_charge_refundable: boolean;
 }
@@ -36,6 +36,11 @@ export function createDisputes(emit: (type: string, subject: Subject) => void) {
   return {
     all: (): Dispute[] => [...all],
     of: (intentId: string): Dispute | undefined => byIntent.get(intentId),
+    /** Credits the shop, in the currency of its balance. */
+    reinstate(dispute: Dispute, amount: number, rate?: number): void {
+      dispute.balance_transactions.push({ amount, ...(rate && { exchange_rate: rate }) });
+      emit('charge.dispute.funds_reinstated', dispute);
+    },
     /** Opens the dispute, or moves the payment's newest one to the status. */
     put(
       fields: Omit<Dispute, 'status' | 'is_charge_refundable'>,

@@ -43,6 +43,7 @@ export async function checkProvider({ pool, provider }: Context): Promise<object
     provider: provider.name,
     livemode: provider.isLive,
     ...(provider.events === undefined && { hasEvents: false }),
+    ...(provider.dispute === undefined && { hasDisputes: false }),
   };
   try {
     await provider.list(new Date());

@@ -146,6 +146,7 @@ export interface Provider {
   /**
    * A payment's dispute, which is also read before a refund. Undefined if it has none, or if the key may not read disputes.
    * Return a closed dispute too. Otherwise its last status counts, and an open one rules out refunds permanently.
+   * `doctor` fails for a live provider without this method. If your provider has no disputes, return undefined.
    */
   dispute?(id: string): Promise<Dispute | undefined>;
   /**

@@ -16,13 +16,41 @@ export async function readDispute(
   const params = { payment_intent: paymentId, ...pageAfter(undefined) };
   const page = await ifOffered(stripe.disputes.list(params), fail);
   const disputes = page === undefined ? [] : itemsOf(page);
-  if (!disputes.some(isResolution)) return combine(disputes);
+  if (!disputes.some((one) => isResolution(one) || reinstatedOf(one) > 0)) return combine(disputes);
   const [intent, refunds] = await Promise.all([
     ifOffered(stripe.paymentIntents.retrieve(paymentId), fail),
     ifOffered(stripe.refunds.list(params), fail),
   ]);
   if (intent === undefined || refunds === undefined) return combine(disputes);
-  return combine(countResolutions(disputes, intent.amount_received, itemsOf(refunds)));
+  const [charged, listed] = [intent.amount_received, itemsOf(refunds)];
+  return combine(countResolutions(withoutReinstated(disputes, charged, listed), charged, listed));
+}
+
+/** What Stripe has given back of a lost dispute, in the dispute's currency. Each transaction has the rate of its own day. */
+function reinstatedOf(dispute: Stripe.Dispute): number {
+  if (dispute.status !== 'lost') return 0;
+  const { balance_transactions: transactions = [] }: Partial<Stripe.Dispute> = dispute;
+  return transactions
+    .filter(({ amount }) => amount > 0)
+    .reduce((sum, { amount, exchange_rate: rate }) => sum + Math.ceil(amount / (rate ?? 1)), 0);
+}
+
+/**
+ * $30 of $100 are refunded, and a dispute of $100 is lost: Stripe gives the $30 back. It also credits differences between
+ * exchange rates, which do not come from the customer. So only money that the customer would have twice is subtracted.
+ */
+function withoutReinstated(
+  disputes: readonly Stripe.Dispute[],
+  charged: number,
+  refunds: readonly Stripe.Refund[],
+): readonly Stripe.Dispute[] {
+  const paid = refunds.filter(({ status }) => status === 'succeeded');
+  let excess = Math.max(sumOf(paid) + sumOf(disputes.filter(rulesOutRefunds)) - charged, 0);
+  return disputes.map((dispute) => {
+    const reinstated = Math.min(reinstatedOf(dispute), excess, dispute.amount);
+    excess -= reinstated;
+    return { ...dispute, amount: dispute.amount - reinstated };
+  });
 }
 
 /** A prevented dispute was blocked, or resolved by repaying the cardholder (https://docs.stripe.com/disputes/prevention-preview). */
