@@ -2,6 +2,7 @@
 import { invalid, OrderSagaError, problemOf, problemText, slugOf } from './errors.ts';
 import {
   certificateProblem,
+  fetchOverHttp1,
   isRenderSignal,
   MAX_CERTIFICATE_FAILURES,
   unreachableText,
@@ -22,7 +23,7 @@ export interface ClientOptions extends Omit<CallOptions, 'signal'> {
   /** The API's address, with any path prefix. */
   readonly url: string | URL;
   readonly token: string;
-  /** Default: the global `fetch`. */
+  /** Default: the global `fetch`, which in Node uses HTTP/1.1. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
@@ -56,7 +57,7 @@ export interface Connection {
 
 export function connect(client: ClientOptions): Connection {
   const { token } = client;
-  const fetchOnce = withoutCache(client.fetch ?? ((url, init) => fetch(url, init)));
+  const fetchOnce = withoutCache(client.fetch ?? fetchOverHttp1);
   const base = String(client.url).replace(/\/+$/, '');
   if (!/^https?:\/\/[^\s/?#@]+(\/[^?#]*)?$/i.test(base))
     throw invalid('url must be an http or https address, without credentials or a query.');

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { OrderSaga } from '../../src/client/index.ts';
+import { ROOT } from '../support/build.ts';
+import { runProcess } from '../support/process.ts';
 import { IDS } from './stub-api.ts';
 
 const order = (status: string): object => ({ ...IDS, status, items: [], userId: '山田' });
@@ -23,6 +25,39 @@ const failingWith = (error: Error) =>
   clientWith(() => {
     throw error;
   });
+
+describe('the client, with its default fetch,', () => {
+  /** Runs in a new Node, which has made no request yet. @returns what the code prints. */
+  async function outputOf(code: string): Promise<string> {
+    const prelude = `import { OrderSaga } from './src/client/index.ts';
+      const send = () => new OrderSaga({ url: 'https://api.test', token: 't' }).rawRequest('/', { method: 'POST', body: { a: 1 } });`;
+    const args = ['--input-type=module', '--eval', `${prelude}\n${code}`];
+    return (await runProcess(process.execPath, args, { cwd: ROOT, env: {} })).output.trim();
+  }
+  const PRINT_DISPATCHER = `globalThis.fetch = async (_url, init) => new Response(console.log('dispatcher' in init));`;
+
+  it('avoids HTTP/2 from its first request', async () => {
+    assert.equal(await outputOf(`${PRINT_DISPATCHER} await send();`), 'true');
+  });
+
+  it('passes no dispatcher in a runtime that has none', async () => {
+    const withoutNode = `delete globalThis.Response;
+      globalThis.fetch = async (_url, init) => ({ text: () => console.log('dispatcher' in init) });`;
+
+    assert.equal(await outputOf(`${withoutNode} await send();`), 'false');
+  });
+
+  it('lets a MockAgent match its body', async () => {
+    const code = `import { MockAgent, setGlobalDispatcher } from 'undici';
+      const agent = new MockAgent();
+      agent.disableNetConnect();
+      agent.get('https://api.test').intercept({ path: '/', method: 'POST', body: '{"a":1}' }).reply(201);
+      setGlobalDispatcher(agent);
+      console.log((await send()).status);`;
+
+    assert.equal(await outputOf(code), '201');
+  });
+});
 
 describe('the client, with another fetch,', () => {
   it('asks for no caching, until fetch rejects that option', async () => {

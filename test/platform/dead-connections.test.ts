@@ -1,29 +1,23 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { createSecureServer } from 'node:http2';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import type { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import tls from 'node:tls';
-import { runInNewContext } from 'node:vm';
-import * as undici from 'undici';
 import { ask } from '../../src/cli/orders/shop.ts';
 import type { Api } from '../../src/cli/orders/shop.ts';
 import { OrderSaga } from '../../src/client/index.ts';
 import { parseConfig } from '../../src/platform/config/config.ts';
 import { callService } from '../../src/platform/downstream/client.ts';
 import { createStripeClient } from '../../src/services/payment/stripe/client.ts';
-import { ROOT } from '../support/build.ts';
 import { selfSigned } from '../support/certificate.ts';
 import { startServer } from '../support/local-server.ts';
 import type { LocalServer } from '../support/local-server.ts';
 import { proxyTo } from '../support/proxy-to.ts';
-import { blocksOf } from '../support/shell.ts';
 import type { TcpProxy } from '../support/tcp-proxy.ts';
 
 /** Makes one request, which ends after this time. */
@@ -83,12 +77,8 @@ describe('after a timeout on a dead connection to a server that offers HTTP/2, a
       const api = { base: url, token: 't', interrupted: new AbortController().signal } as Api;
       return (timeoutMs) => ask(api, (shop) => shop.orders.page({}, { timeoutMs }));
     },
-    'the client, with the fetch option of its manual': () => {
-      const recipe = blocksOf(readFileSync(join(ROOT, 'docs/client.md'), 'utf8'), 'js')
-        .find((block) => block.includes('allowH2'))!
-        .replace(/^import .*/, '');
-      const names = { Agent: undici.Agent, fetch: undici.fetch, OrderSaga, url, token: 't' };
-      const shop = runInNewContext(`${recipe}; shop`, names) as OrderSaga;
+    'the client': () => {
+      const shop = new OrderSaga({ url, token: 't' });
       return (timeoutMs) => shop.orders.page({}, { timeoutMs, maxRetries: 0 });
     },
   };

@@ -8,7 +8,6 @@ import type { Context } from '../command.ts';
 import { credentialOf, findDeployment } from '../deployment.ts';
 import type { Caller } from '../deployment.ts';
 import { CommandFailure, EXIT, usageError } from '../exit-codes.ts';
-import { http1Fetch } from './http1-fetch.ts';
 
 export interface Api extends Pick<Context, 'terminal' | 'interrupted'> {
   readonly base: string;
@@ -86,13 +85,7 @@ export async function ask<T>(
   const { base, token, terminal, interrupted: signal } = api;
   for (;;) {
     try {
-      const shop = new OrderSaga({
-        url: base,
-        token,
-        maxRetries: 0,
-        timeoutMs: Infinity,
-        fetch: http1Fetch,
-      });
+      const shop = new OrderSaga({ url: base, token, maxRetries: 0, timeoutMs: Infinity });
       return await call(shop, { signal });
     } catch (error) {
       if (!(error instanceof OrderSagaError)) throw error;
