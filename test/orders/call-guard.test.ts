@@ -442,6 +442,22 @@ describe('the guard of the calls that return money of an order of ¥1,000', () =
     assert.deepEqual([results].flat().at(-1)?.rows, [{ is_dump_of: false }]);
   });
 
+  it('stores a retry, and tells a dump by its table, if the role may not call pg_control_system()', async () => {
+    const call = await aRefund();
+    const role = `limited_${process.pid}`;
+
+    const results = await database.pool.query(`begin;
+      revoke execute on function pg_control_system() from public;
+      create role ${role}; grant pg_read_all_data, pg_write_all_data to ${role}; set local role ${role};
+      insert into operator_actions (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled)
+        values ('any', 'demo', '${call.sagaId}', 'refund', 'retry', 'ada', 'ops', 'fixed', now(), false);
+      select is_dump_of(home) is true as "ofSameTable", is_dump_of(1::bigint || home[2:]) as "ofAnother"
+        from (select last_attempt_in as home from persistent_calls where saga_id = '${call.sagaId}') noted;
+      rollback`);
+
+    assert.deepEqual([results].flat().at(-2)?.rows, [{ ofSameTable: false, ofAnother: true }]);
+  });
+
   it('gets the time of a stored call from its saga in the migration', async () => {
     const calls = [await aRefund(), await aCompensation()];
     for (const call of calls) await updatedAgo(call, '3 hours');
