@@ -17,9 +17,12 @@ export const LEDGER_RULES: readonly Rule[] = [
     }
   },
 
-  function* allOrNothing({ orders }) {
+  function* allOrNothing({ orders, changes }) {
     for (const { orderId, net, amount } of orders.values()) {
-      if (net !== 0 && amount !== undefined && net !== amount) {
+      // A dispute is in no ledger. It may have taken back the part that no compensation has.
+      const dispute = changes.get(orderId)?.dispute;
+      const isEmpty = net === 0 || (dispute?.hasTakenMoney === true && net === dispute.amount);
+      if (!isEmpty && amount !== undefined && net !== amount) {
         yield broken('I2', `holds ${net} of ${amount}`, orderId);
       }
     }

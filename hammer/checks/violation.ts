@@ -3,7 +3,7 @@ import type { Facts } from './facts.ts';
 /** What the checker verifies. Reports and mutants.md use these names. */
 export type Invariant =
   | 'I1' // A key has one order, one workflow and at most one charge.
-  | 'I2' // An order's charges minus its compensations equal zero or its amount.
+  | 'I2' // An order's charges minus its compensations equal zero, its amount, or what a dispute has taken.
   | 'I3' // Responses agree with the money, and a final state never changes.
   | 'I4' // A compensating refund names a charge of its order, and equals it.
   | 'I5' // Each step and compensation takes effect once, under a key of its own order.

@@ -107,6 +107,26 @@ describe('checker.selftest: money', () => {
     assert.deepEqual(findingsOf(changedRun()), []);
   });
 
+  for (const [amount, hasTakenMoney, expected] of [
+    [53, true, []],
+    [52, true, ['I2: holds 53 of 103']],
+    [53, false, ['I2: holds 53 of 103']],
+  ] as const) {
+    it(`finds [${expected.join()}] if 50 of 103 are returned, and a dispute of ${amount} has ${hasTakenMoney ? '' : 'not '}taken its money`, () => {
+      const run = cleanRun();
+      remove(run.payment, ({ key }) => key === `${SOLD_OUT}:comp:pay`);
+      run.payment.push(refund(2, 50));
+      const dispute = { ...DISPUTE, amount, hasTakenMoney };
+      const changes = [{ orderId: SOLD_OUT, dispute, failedRefunds: [] }];
+      run.others.push({ type: 'provider-changes', changes });
+
+      assert.deepEqual(
+        findingsOf(run).filter((one) => one.startsWith('I2:')),
+        expected,
+      );
+    });
+  }
+
   for (const [what, [finding, plant]] of Object.entries(PLANTED)) {
     it(`catches ${what}`, () => {
       const run = changedRun();
