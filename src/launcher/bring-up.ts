@@ -12,6 +12,7 @@ import type { LaunchOptions, AppProcess } from './launch-options.ts';
 import { startPaymentNotices } from './payment-notices.ts';
 import { READY_TIMEOUT_MS, waitForUrl } from './process/readiness.ts';
 import { startAppProcess } from './process/server-process.ts';
+import { markIfReal, withoutRefusingDemo } from './real-payments.ts';
 import type { ProcessName } from './stack-file.ts';
 import type { OpenStack } from './stack.ts';
 
@@ -33,6 +34,7 @@ export async function bringUp(
     bringUpDatabases(stack, settings, options),
     bringUpTemporal(stack, settings, options),
   ]);
+  const services = await withoutRefusingDemo(settings, databases.paymentDatabaseUrl, options.say);
   const joining = joiningEnvironment(settings, { ...databases, ...temporal, temporalConfigFile });
   await stack.record({ env: joining });
   const api = `http://${host}:${config.port}`;
@@ -52,7 +54,8 @@ export async function bringUp(
   const start = (name: AppProcess): Promise<void> =>
     bringUpProcess(stack, name, urls[name], environment, settings, options);
   const before = config.splitRoles ? [start('worker')] : [];
-  await allOrFirstError([...settings.services.map(start), ...before]);
+  await allOrFirstError([...services.map(start), ...before]);
+  await markIfReal(settings);
   // The API starts last, so a ready API means that the whole stack is ready.
   await start(config.splitRoles ? 'api' : 'app');
   return {

@@ -13,6 +13,7 @@ import { withOwnTokens } from './own-tokens.ts';
 import { portProblems } from './ports.ts';
 import type { WantedPort } from './ports.ts';
 import { stopOrphans } from './process/orphans.ts';
+import { requireNamedPayments } from './real-payments.ts';
 import { readStack, removeStack } from './stack-file.ts';
 import { openStack } from './stack.ts';
 
@@ -64,6 +65,7 @@ async function usableSettings(options: LaunchOptions): Promise<LaunchPlan | unde
   const settings = await resolvedFolder(stackSettings(options.env));
   if (await sayRunning(settings.dataDir, say)) return undefined;
   await stopOrphans(settings.dataDir, say);
+  await requireNamedPayments(settings);
   const plan = { ...settings, services: await servicesToStart(settings, say) };
   const problems = await portProblems(wantedPorts(plan));
   if (problems.length > 0) throw new Error(['Nothing was started:', ...problems].join('\n  '));

@@ -16,6 +16,7 @@ import { addMetricsRoute } from '../platform/metrics/route.ts';
 import type { DatabaseName } from '../platform/postgres/migrate.ts';
 import { checkDatabase, createStartupCheck } from '../platform/postgres/startup.ts';
 import { COMPOSE_INVENTORY_TOKEN } from '../platform/tokens/tokens.ts';
+import { remembered } from '../util/remembered.ts';
 import { within } from '../util/within.ts';
 import { createCallLog } from './call-log.ts';
 import { createFaults, FaultList } from './faults.ts';
@@ -38,6 +39,8 @@ export interface ServiceDeps {
   readonly publicUrl?: string | undefined;
   /** Tells the API that an order's pending payment has settled. It never rejects. */
   readonly notify?: (orderId: string) => Promise<void>;
+  /** Must succeed once before the service is ready or takes a call. It is repeated, because the database may be down. */
+  readonly prepare?: () => Promise<void>;
 }
 
 /** What differs between the services, apart from their routes. */
@@ -58,10 +61,11 @@ export function createServiceApp(
 ): HttpApp {
   const callLog = createCallLog();
   const faults = deps.faults ? createFaults() : undefined;
+  const prepared = remembered(async () => deps.prepare?.(), { resultMs: Infinity, errorMs: 0 });
   const addAllRoutes = (app: HttpApp): void => {
     rejectBrowsers(app, deps.faults && deps.token === undefined, browserRoutes);
     if (deps.token !== undefined) requireToken(app, deps.token, browserRoutes);
-    addProbes(app, deps, database);
+    addProbes(app, deps, database, prepared);
     addMetricsRoute(app, { token: deps.metricsToken });
     const types = [PROTOCOL_PROBLEMS, SERVICE_PROBLEMS, problems].flatMap(
       Object.values<ProblemType>,
@@ -73,6 +77,7 @@ export function createServiceApp(
     );
     if (faults !== undefined) addFaultRoutes(app, faults);
     addRoutes(app, createKeyedCalls(app, callLog, faults));
+    if (deps.prepare !== undefined) holdCallsUntil(app, prepared);
   };
   // A reservation's body can be larger than its order's.
   return createHttpApp(deps.logger, addAllRoutes, { maxBodyBytes: 2 * MAX_BODY_BYTES });
@@ -122,15 +127,27 @@ function requireToken(app: HttpApp, token: string, browserRoutes: readonly strin
   });
 }
 
+function holdCallsUntil(app: HttpApp, prepared: () => Promise<void>): void {
+  app.addHook('onListen', () => prepared().catch(() => undefined));
+  app.addHook('preHandler', async ({ routeOptions: { url = '' } }) => {
+    if (!PUBLIC_ROUTES.has(url) && url !== '/metrics') await prepared();
+  });
+}
+
 /** `doctor` and the probes of Compose and the chart give up after 5 s, as does a new connection. */
 const READY_TIMEOUT_MS = 4_000;
 
-function addProbes(app: HttpApp, { pool, logger }: ServiceDeps, database: DatabaseName): void {
+function addProbes(
+  app: HttpApp,
+  { pool, logger }: ServiceDeps,
+  database: DatabaseName,
+  prepared: () => Promise<void>,
+): void {
   app.get('/healthz', () => ({ status: 'ok' }));
   addStartupRoute(app, createStartupCheck(pool, database, logger));
   app.get('/readyz', async () => {
     try {
-      await within(READY_TIMEOUT_MS, checkDatabase(pool, database));
+      await within(READY_TIMEOUT_MS, checkDatabase(pool, database).then(prepared));
     } catch (error) {
       throw unavailable('store-unavailable', error);
     }

@@ -135,7 +135,7 @@ export const PAYMENTS = {
   provider: setting('PAYMENT_PROVIDER', provider, {
     usedBy: [...API_AND_WORKER, 'payment'],
     description:
-      'What the bundled payment service charges through: demo or stripe. Unset: demo. Required with STRIPE_SECRET_KEY.',
+      'What the bundled payment service charges through: demo or stripe. Unset: demo, unless the data may have real payments. Required with STRIPE_SECRET_KEY.',
   }),
   secretKey: setting('STRIPE_SECRET_KEY', optionalText, {
     usedBy: ['api', 'payment'],

@@ -1,7 +1,10 @@
 /** Process: the payment service. */
 import { configOfProcess, required } from '../../platform/config/config.ts';
+import type { HttpApp } from '../../platform/http/app.ts';
 import { runService } from '../run-service.ts';
+import type { ServiceDeps } from '../service-app.ts';
 import { buildPaymentApp } from './app.ts';
+import { LIVE_DATA_ADVICE, mayHaveLiveData } from './live-data.ts';
 
 const config = configOfProcess('payment');
 
@@ -11,10 +14,24 @@ if (config.payments.provider === 'stripe') {
   const { createStripeProvider } = await import('./stripe/provider.ts');
   await runAdapterService((logger) => createStripeProvider(config, logger));
 } else {
-  await runService('payment', buildPaymentApp, () => ({
-    databaseUrl: required('PAYMENT_DATABASE_URL', config.paymentDatabaseUrl),
-    port: config.paymentPort,
-    portVariable: 'PAYMENT_PORT',
-    token: config.paymentToken,
-  }));
+  await runService(
+    'payment',
+    config.payments.provider === 'demo' ? buildPaymentApp : buildUnnamedDemo,
+    () => ({
+      databaseUrl: required('PAYMENT_DATABASE_URL', config.paymentDatabaseUrl),
+      port: config.paymentPort,
+      portVariable: 'PAYMENT_PORT',
+      token: config.paymentToken,
+    }),
+  );
+}
+
+/** Nobody has asked for the demo, so the shop's settings may be missing. */
+function buildUnnamedDemo(deps: ServiceDeps): HttpApp {
+  const prepare = async (): Promise<void> => {
+    if (!(await mayHaveLiveData(deps.pool))) return;
+    process.stderr.write(`The payment database may have real payments. ${LIVE_DATA_ADVICE}\n`);
+    process.exit(1);
+  };
+  return buildPaymentApp({ ...deps, prepare });
 }

@@ -1,6 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
 import { required } from '../../../platform/config/config.ts';
 import { runService } from '../../run-service.ts';
+import { storeMode } from '../live-data.ts';
 import { buildAdapterApp } from './app.ts';
 import type { Provider } from './provider.ts';
 
@@ -10,7 +11,11 @@ export function runAdapterService(
 ): Promise<void> {
   return runService(
     'payment',
-    (deps) => buildAdapterApp(deps, createProvider(deps.logger)),
+    (deps) => {
+      const provider = createProvider(deps.logger);
+      const prepare = (): Promise<void> => storeMode(deps.pool, provider.isLive);
+      return buildAdapterApp({ ...deps, prepare }, provider);
+    },
     (config) => ({
       databaseUrl: required('PAYMENT_DATABASE_URL', config.paymentDatabaseUrl),
       port: config.paymentPort,
