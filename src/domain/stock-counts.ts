@@ -12,6 +12,8 @@ export interface Count {
 export interface Exported {
   /** The units that were reserved then. */
   readonly reserved: number;
+  /** The total then, which only a new count changes. Some stored exports lack it. */
+  readonly onHand?: number | undefined;
   /** Whether that was less than `RECENT_EXPORT_MS` ago. */
   readonly isRecent: boolean;
 }
@@ -19,15 +21,21 @@ export interface Exported {
 /** Within this time, an edited count is taken to be from before the orders since. Later, it may as well be a new count. */
 const RECENT_EXPORT_MS = 3_600_000;
 
-/** What an export notes of a SKU. The letter keeps the end of a split count, such as 1,028, from passing for it. */
-export const exportMark = (reserved: number, at: Date): string =>
-  `r${reserved}@${at.toISOString().slice(0, 19)}Z`;
+/**
+ * What an export notes of a SKU. The letter keeps a spreadsheet from reading it as a date or a fraction, and the end of a
+ * split count, such as 1,028, from passing for it.
+ */
+export const exportMark = ({ reserved, onHand }: Units, at: Date): string =>
+  `r${reserved}/${onHand}@${at.toISOString().slice(0, 19)}Z`;
 
 /** A mark without a time is old. The clock that wrote it may be ahead of this one. @returns undefined for other text. */
 export function exportedBy(mark: string, nowMs: number): Exported | undefined {
-  const [, units, time = ''] = /^r(\d+)(?:@([\dT:-]{19}Z))?$/i.exec(mark) ?? [];
+  const [, units, total, time = ''] = /^r(\d+)(?:\/(\d+))?(?:@([\dT:-]{19}Z))?$/i.exec(mark) ?? [];
+  const reserved = Number(units);
+  const onHand = total === undefined ? undefined : Number(total);
   const isRecent = Math.abs(nowMs - Date.parse(time)) < RECENT_EXPORT_MS;
-  return Number(units) <= STOCK_LIMITS.reserved ? { reserved: Number(units), isRecent } : undefined;
+  const isValid = Math.max(reserved, onHand ?? 0) <= STOCK_LIMITS.reserved;
+  return isValid ? { reserved, onHand, isRecent } : undefined;
 }
 
 export interface Units {
@@ -56,8 +64,8 @@ export interface Change {
 export interface ImportPlan<C extends Count> {
   readonly result: ImportResult;
   readonly changes: readonly Change[];
-  /** The counts that have two readings. `afterOrders` is the one with the orders since. One of them stops the import. */
-  readonly ambiguous: readonly { count: C; afterOrders: number }[];
+  /** The counts that have two readings, which `reason` names. One of them stops the import. */
+  readonly ambiguous: readonly { count: C; reason: string }[];
 }
 
 export function planImport<C extends Count>(
@@ -73,8 +81,8 @@ export function planImport<C extends Count>(
     const reserved = now?.reserved ?? 0;
     const reservedThen = exported?.reserved ?? reserved;
     const reading = now === undefined ? 'as it stands' : readingOf(count, now);
-    if (reading === 'ambiguous') {
-      ambiguous.push({ count, afterOrders: available + reservedThen - reserved });
+    if (typeof reading === 'object') {
+      ambiguous.push({ count, reason: reading.reason });
       continue;
     }
     if (reading === 'before the orders') result.adjusted += 1;
@@ -95,18 +103,40 @@ export function planImport<C extends Count>(
   return { result, changes, ambiguous };
 }
 
-type Reading = 'as it stands' | 'unedited' | 'before the orders' | 'already true' | 'ambiguous';
+type Reading = 'as it stands' | 'unedited' | 'before the orders' | 'already true' | Ambiguity;
+
+interface Ambiguity {
+  readonly reason: string;
+}
 
 /** The first rule that applies decides. */
 function readingOf({ available, exported }: Count, { onHand, reserved }: Units): Reading {
   if (exported === undefined) return 'as it stands';
   if (available + exported.reserved === onHand) return 'unedited';
-  // An export shows an oversold SKU as 0. If that SKU has units to sell now, someone may as well have typed the 0.
-  if (available === 0 && onHand < exported.reserved)
-    return onHand <= reserved ? 'unedited' : 'ambiguous';
+  const availableNow = Math.max(onHand - reserved, 0);
+  const isAvailableNow = available === availableNow;
+  // Even an unedited row has two readings here, because it may be meant to reverse a bad count.
+  if (onHand !== exported.onHand)
+    return isAvailableNow ? 'already true' : afterRecount(available, availableNow, exported);
+  // An export shows an oversold SKU as 0.
+  if (available === Math.max(onHand - exported.reserved, 0)) return 'unedited';
   if (reserved === exported.reserved) return 'as it stands';
-  const isAvailableNow = available === Math.max(onHand - reserved, 0);
-  if (!exported.isRecent) return isAvailableNow ? 'already true' : 'ambiguous';
-  const wouldBeNegative = available + exported.reserved < reserved;
-  return isAvailableNow || wouldBeNegative ? 'ambiguous' : 'before the orders';
+  const lessOrders = available + exported.reserved - reserved;
+  if (!exported.isRecent)
+    return isAvailableNow ? 'already true' : afterOrders(available, lessOrders);
+  return isAvailableNow || lessOrders < 0
+    ? afterOrders(available, lessOrders)
+    : 'before the orders';
 }
+
+function afterRecount(available: number, availableNow: number, { onHand }: Exported): Ambiguity {
+  const cause =
+    onHand === undefined
+      ? 'its export lacks the total on hand, so its count may have been set since'
+      : 'its count has been set since the export';
+  return { reason: `${cause}. The row says ${available}, and ${availableNow} are available now` };
+}
+
+const afterOrders = (available: number, lessOrders: number): Ambiguity => ({
+  reason: `it has had orders since the export. If ${available} is its count now, ${available} are available. If that was its count then, ${lessOrders} are`,
+});

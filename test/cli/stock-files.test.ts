@@ -44,6 +44,7 @@ describe('order-saga stock, with counts and files,', () => {
   const put = (items: readonly object[]) => inventory.send('POST', '/stock', { items });
 
   const ACCEPT = '--accept-doubtful';
+  const WAYS_OUT = /Delete a row.* empty its order_saga_reserved cell.* export again/;
   /** Checks that the import exits with 2 and changes nothing. @returns its error. */
   const rejected = async (content: string | Buffer, ...flags: string[]): Promise<string> => {
     const before = await available();
@@ -221,10 +222,11 @@ describe('order-saga stock, with counts and files,', () => {
       await rejected('sku,available\nA,1000000000\nA,1', '--sum-rows'),
       /line 3 .*at most/,
     );
-    assert.match(
-      await rejected('sku,available,order_saga_reserved\nA,1,r0\nA,1,r2', '--sum-rows'),
-      /line 3 .*differs from line 2/,
-    );
+    for (const other of ['r2/7', 'r0/5', 'r0'])
+      assert.match(
+        await rejected(`sku,available,order_saga_reserved\nA,1,r0/7\nA,1,${other}`, '--sum-rows'),
+        /line 3 .*differs from line 2/,
+      );
   });
 
   for (const count of ['-2', '40.000']) {
@@ -621,13 +623,75 @@ describe('order-saga stock, with counts and files,', () => {
         assert.match(out, /^Unedited rows with orders .*: 1\.\n.*0 changed, 2 unchanged/);
       assert.deepEqual(await available(), { A: 0, B: 4 });
     });
+
+    it(`does not undo a count that was set since "list ${flags.join('')}"`, async () => {
+      await load('sku,available\nLAMP,10\nMUG,777');
+      const file = (await stock('list', ...flags)).out.replace('777', '6');
+      await stock('set', 'LAMP', '50', '--available');
+
+      for (const more of [[], ['--dry-run'], [ACCEPT]]) {
+        const err = await rejected(file, ...more);
+        assert.match(err, /line 2 \("LAMP"\): its count has been set .* says 10, and 50 are/);
+        assert.match(err, WAYS_OUT);
+      }
+      await load(file.replace(/^.*LAMP.*\n/m, ''));
+      assert.deepEqual(await available(), { LAMP: 50, MUG: 6 });
+      await load(file.replace(/r0\/10@[\dT:-]+Z/, ''));
+      assert.deepEqual(await available(), { LAMP: 10, MUG: 6 });
+    });
   }
+
+  it('takes from an export without totals only the rows that change nothing', async () => {
+    await load('sku,available\nA,10\nB,10');
+    await reserve(3, 'A', 'B');
+    const mark = `r0@${new Date().toISOString().slice(0, 19)}Z`;
+    const fileOf = (count: number) =>
+      `sku,available,order_saga_reserved\nA,10,${mark}\nB,${count},${mark}`;
+
+    assert.match((await load(fileOf(7))).out, /0 changed, 2 unchanged/);
+    assert.match(await rejected(fileOf(12)), /line 3 .*lacks the total.* says 12, and 7 are/);
+  });
+
+  it('does not undo a count that is set while the import waits for its row', async () => {
+    await load('sku,available\nA,10');
+    const file = (await stock('list', '--csv')).out;
+    const colleague = await inventory.pool.connect();
+    await colleague.query('begin; update stock set on_hand = 50');
+    const importing = load(`${file}NEW,1,`);
+    await until(async () => (await lockWaiters(inventory.pool)) === 1);
+
+    await colleague.query('commit');
+    colleague.release();
+
+    assert.match(
+      (await importing).err,
+      /"A" is ambiguous: .* says 10, and 50 are.* Nothing changed/,
+    );
+    assert.deepEqual(await available(), { A: 50 });
+  });
+
+  it('names the release as the cause if the service does not know a field', async () => {
+    const detail = 'body/items/0/exported has the unknown field onHand';
+    const service = await startServer(({ method }, response) => {
+      response.writeHead(method === 'POST' ? 400 : 200, { 'content-type': 'application/json' });
+      response.end(JSON.stringify(method === 'POST' ? { detail } : { items: [] }));
+    });
+    const file = join(folder, 'stock.csv');
+    await writeFile(file, 'sku,available,order_saga_reserved\nA,1,r0/1');
+
+    const ran = await command({ INVENTORY_URL: service.url }, ['stock', 'import', file]).finally(
+      service.close,
+    );
+
+    assert.equal(ran.exitCode, 3);
+    assert.match(ran.err, /onHand\n.*Nothing changed.* the bundled service of this release/);
+  });
 
   describe('with a row of an export whose SKU has 50 on hand and 30 reserved,', () => {
     const cellOf = (reserved: number, minutesAgo?: number) =>
       minutesAgo === undefined
-        ? `r${reserved}`
-        : `r${reserved}@${new Date(Date.now() - minutesAgo * 60_000).toISOString().slice(0, 19)}Z`;
+        ? `r${reserved}/50`
+        : `r${reserved}/50@${new Date(Date.now() - minutesAgo * 60_000).toISOString().slice(0, 19)}Z`;
     const fileOf = (count: number, cell: string) =>
       `sku,available,order_saga_reserved\nA,${count},${cell}\nNEW,6,r2`;
 
@@ -639,6 +703,7 @@ describe('order-saga stock, with counts and files,', () => {
     for (const [what, count, reserved, minutesAgo, expected, says] of [
       ['leaves an unedited one', 50, 0, 120, 20, /^Unedited rows .*: 1/m],
       ['leaves an unedited one after a restock', 16, 34, 1, 20, /^Unedited rows .*: 1/m],
+      ['leaves the 0 of a SKU that was oversold', 0, 55, 1, 20, /^Unedited rows .*: 1/m],
       ['sets an old one without orders since', 7, 30, undefined, 7, /1 changed/],
       ['subtracts the sales from a recent one', 60, 10, 59, 40, /^Edited rows .*: 1/m],
       ['adds the returns to a recent one', 26, 34, 1, 30, /^Edited rows .*: 1/m],
@@ -669,7 +734,6 @@ describe('order-saga stock, with counts and files,', () => {
       ['a recent one that has what is available now', 20, 0, 1, -10],
       ['such a one whose other reading is above 0', 20, 25, 1, 15],
       ['a recent one that would go below 0', 29, 0, 1, -1],
-      ['a 0 that may be typed, or may be from when the SKU was oversold', 0, 55, 1, 25],
       ['an old one with another count', 60, 0, 61, 30],
       ['such a one without a time', 60, 0, undefined, 30],
     ] as const) {
@@ -679,7 +743,7 @@ describe('order-saga stock, with counts and files,', () => {
         for (const flags of [[], ['--dry-run'], [ACCEPT]]) {
           const err = await rejected(file, ...flags);
           assert.match(err, new RegExp(`line 2 .* ${count} are available.* ${afterOrders} are`));
-          assert.match(err, /Export again.*empty a row’s order_saga_reserved cell/);
+          assert.match(err, WAYS_OUT);
         }
         await load(fileOf(count, ''));
 
@@ -692,13 +756,13 @@ describe('order-saga stock, with counts and files,', () => {
     await load('sku,available\nA,10');
     const order = await inventory.pool.connect();
     await order.query('begin; update stock set reserved = 3');
-    const importing = load('sku,available,order_saga_reserved\nA,20,r0\nNEW,1,');
+    const importing = load('sku,available,order_saga_reserved\nA,20,r0/10\nNEW,1,');
     await until(async () => (await lockWaiters(inventory.pool)) === 1);
 
     await order.query('commit');
     order.release();
 
-    assert.match((await importing).err, /the count of "A" ambiguous. Nothing changed/);
+    assert.match((await importing).err, /"A" is ambiguous: it has had orders.* Nothing changed/);
     assert.deepEqual(await available(), { A: 7 });
   });
 

@@ -378,11 +378,34 @@ describe('inventory service', () => {
       assert.deepEqual(await stock(two), { sku: two, onHand: 0, reserved: 0, available: 0 });
     });
 
-    for (const body of [{ onHand: -1 }, { onHand: '5' }, { onHand: 1, reserved: 0 }, {}]) {
+    for (const body of [
+      { onHand: -1 },
+      { onHand: '5' },
+      { onHand: 1, reserved: 0 },
+      {},
+      { onHand: null },
+      { available: null },
+    ]) {
       it(`rejects ${JSON.stringify(body)}`, async () => {
         const response = await inventory.send('PUT', `/stock/SKU-${randomUUID()}`, body);
 
         assert.deepEqual([response.status, slugOf(response)], [400, 'validation-failed']);
+      });
+    }
+
+    for (const row of [
+      {},
+      { available: null },
+      { available: 9, exported: null },
+      { available: 9, exported: { reserved: 0, isRecent: true } },
+      { available: 9, exported: { reserved: 0, onHand: null, isRecent: true } },
+    ]) {
+      it(`keeps its count if an import has the row ${JSON.stringify(row)}`, async () => {
+        const sku = await aSku(5);
+
+        const response = await inventory.send('POST', '/stock', { items: [{ sku, ...row }] });
+
+        assert.deepEqual([response.status, (await stock(sku))['onHand']], [400, 5]);
       });
     }
   });

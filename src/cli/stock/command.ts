@@ -73,7 +73,7 @@ The header is the first line with both columns, separated by commas, semicolons,
 and each count is a whole number. A cell may be wrapped, as in ="007". No formula is calculated.
 
 In a file from "stock list", an unedited row changes nothing. Import an edited one within an hour of the export.
-If orders since the export make it unclear what a count means, the file is rejected with exit code 2.
+If orders or a newer count since the export make it unclear what a row means, the file is rejected with exit code 2.
 With either column option, rows may be shorter than the header, and those without a SKU are skipped.
 Shopify's SKU '70312 is then read as 70312.
 With --available-column, rows without a count are skipped, and a negative count is imported as 0.`,

@@ -168,7 +168,8 @@ function sumOf(first: CountRow, row: CountRow, { sumRows }: TableOptions): Count
       `the SKU is also on line ${first.line}. Remove the wrong row. Only if its rows add up, such as one for each warehouse, pass --sum-rows`,
     );
   const exported = first.exported ?? row.exported;
-  if (exported?.reserved !== (row.exported ?? exported)?.reserved)
+  const other = row.exported ?? exported;
+  if (exported?.reserved !== other?.reserved || exported?.onHand !== other?.onHand)
     throw new Error(`${COLUMNS.reserved} differs from line ${first.line}. Use one export`);
   const available = first.available + row.available;
   if (available <= STOCK_LIMITS.units) return { ...first, available, exported };

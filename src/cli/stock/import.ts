@@ -22,7 +22,7 @@ export interface ImportOptions extends FileOptions {
 type Preview = ImportResult & { readonly changes?: readonly Change[] };
 
 const DOUBTS_ADVICE = 'If these rows are right, pass --accept-doubtful. --dry-run shows them all.';
-const AMBIGUITY_ADVICE = `Export again, and edit that file. Or empty a row’s ${COLUMNS.reserved} cell to set its count as it stands.`;
+const AMBIGUITY_ADVICE = `Delete a row to keep what is available now, or empty its ${COLUMNS.reserved} cell to set its count as it stands. Or export again, and edit that file.`;
 
 export async function importStock(
   context: Context,
@@ -42,10 +42,11 @@ export async function importStock(
   if (doubts.length > 0 && !acceptDoubtful)
     throw usageError(rejected, [...doubts, DOUBTS_ADVICE].join('\n'));
   const plan = planImport(rows, known);
-  const readings = plan.ambiguous.map(({ count: { line, sku, available }, afterOrders }) => {
-    const text = `it has had orders since the export. If ${available} is its count now, ${available} are available. If that was its count then, ${afterOrders} are`;
-    return { line, sku, text };
-  });
+  const readings = plan.ambiguous.map(({ count: { line, sku }, reason }) => ({
+    line,
+    sku,
+    text: reason,
+  }));
   if (readings.length > 0)
     throw usageError(rejected, [...findingLines(readings, max), AMBIGUITY_ADVICE].join('\n'));
   const warnings = [

@@ -72,8 +72,10 @@ export async function callInventory<T>(
 
 function adviceFor(status: number, { detail }: Body): string {
   if (status === 401) return 'Check INVENTORY_TOKEN.';
-  if (typeof detail === 'string' && status !== 404) return detail;
-  return 'Check that INVENTORY_URL names the bundled service of this release.';
+  const advice = 'Check that INVENTORY_URL names the bundled service of this release.';
+  if (typeof detail !== 'string' || status === 404) return advice;
+  // The command has checked its input, so a service that rejects a field has another schema.
+  return detail.startsWith('body/') ? `${detail}\nNothing changed. ${advice}` : detail;
 }
 
 export async function allStock(inventory: Inventory): Promise<readonly Stock[]> {

@@ -15,11 +15,7 @@ export interface FileOptions extends TableOptions {
 
 /** Without a byte order mark, Excel reads UTF-8 as the machine's code page. */
 export function stockCsv(items: readonly Stock[], at: Date): string {
-  const rows = items.map(({ sku, available, reserved }) => [
-    cellOf(sku),
-    available,
-    exportMark(reserved, at),
-  ]);
+  const rows = items.map((one) => [cellOf(one.sku), one.available, exportMark(one, at)]);
   return stringify([[COLUMNS.sku, COLUMNS.available, COLUMNS.reserved], ...rows], {
     bom: items.some(({ sku }) => /[^ -~]/.test(sku)),
     quoted_match: NEEDS_QUOTES,
@@ -28,13 +24,11 @@ export function stockCsv(items: readonly Stock[], at: Date): string {
 
 /** Tabs separate the columns, so that `import` accepts it too. The SKU is last, because its width varies. */
 export function stockTable(items: readonly Stock[], at: Date): string {
-  const names = ['AVAILABLE', COLUMNS.reserved.toUpperCase().padStart(30), 'ON HAND'];
+  const names = ['AVAILABLE', COLUMNS.reserved.toUpperCase().padStart(38), 'ON HAND'];
   const row = (sku: string, ...numbers: readonly (number | string)[]): string =>
     names.map((name, n) => `${String(numbers[n]).padStart(Math.max(name.length, 10))}\t`).join('') +
     stringify([[cellOf(sku)]], { quoted_match: NEEDS_QUOTES });
-  const rows = items.map((one) =>
-    row(one.sku, one.available, exportMark(one.reserved, at), one.onHand),
-  );
+  const rows = items.map((one) => row(one.sku, one.available, exportMark(one, at), one.onHand));
   return row('SKU', ...names) + rows.join('');
 }
 

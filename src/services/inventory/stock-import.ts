@@ -6,10 +6,10 @@ import { inTransaction } from '../../saga/postgres/index.ts';
 /** An import's timeout is longer than the pool's, which suits statements on a few rows. */
 const TIMEOUT_MS = 30_000;
 
-/** Thrown if the orders since its export give a count two readings. */
+/** Thrown if a count has two readings. */
 export class AmbiguousCount extends Error {
-  constructor(sku: string) {
-    super(`The orders since its export make the count of ${JSON.stringify(sku)} ambiguous.`);
+  constructor(sku: string, reason: string) {
+    super(`The row of ${JSON.stringify(sku)} is ambiguous: ${reason}.`);
   }
 }
 
@@ -48,7 +48,8 @@ export function importStock(pool: pg.Pool, counts: readonly Count[]): Promise<Im
       counts,
       new Map(locked.map((row) => [row.sku, row])),
     );
-    if (ambiguous[0] !== undefined) throw new AmbiguousCount(ambiguous[0].count.sku);
+    const [first] = ambiguous;
+    if (first !== undefined) throw new AmbiguousCount(first.count.sku, first.reason);
     const updates = changes.filter(({ from }) => from !== null);
     await run(
       UPDATE,

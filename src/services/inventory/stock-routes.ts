@@ -15,8 +15,11 @@ const StockBody = Type.Object(
   closed,
 );
 const ListQuery = Type.Object({ after: Type.Optional(Sku) }, closed);
-const Reserved = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.reserved });
-const Exported = Type.Object({ reserved: Reserved, isRecent: Type.Boolean() }, closed);
+const Stored = Type.Integer({ minimum: 0, maximum: STOCK_LIMITS.reserved });
+const Exported = Type.Object(
+  { reserved: Stored, onHand: Type.Optional(Stored), isRecent: Type.Boolean() },
+  closed,
+);
 const Count = Type.Object(
   { sku: Sku, available: Units, exported: Type.Optional(Exported) },
   closed,
@@ -59,7 +62,9 @@ export function requireDistinctSkus(items: readonly { readonly sku: string }[]):
 
 function explain(error: unknown): never {
   if (error instanceof AmbiguousCount)
-    throw invalid(`${error.message} Nothing changed. Import the file again to see why.`);
+    throw invalid(
+      `${error.message} Nothing changed. Export again, with a CLI of this service’s release.`,
+    );
   if ((error as { code?: string }).code !== '22003') throw error;
   throw invalid('The available and reserved units of a SKU must add up to less than 2^31.');
 }
