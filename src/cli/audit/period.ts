@@ -18,7 +18,14 @@ export function dayOrTime(value: string): Period {
   );
 }
 
+/** `Intl` takes BST for Dhaka, and EST for a zone without summer time. The exceptions mean what they say. */
+const ABBREVIATION = /^(?!UTC|GMT|CET|EET|MET|WET)[a-z]{3}$/i;
+
 export function timeZone(value: string): string {
+  if (ABBREVIATION.test(value))
+    throw new InvalidArgumentError(
+      'An abbreviation can mean another zone, or lack summer time. Use a name such as Europe/London.',
+    );
   try {
     dateIn(value, 0);
     return value;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { rowOf } from '../../../src/cli/audit/csv.ts';
-import { dayOrTime, periodInWords, periodOf } from '../../../src/cli/audit/period.ts';
+import { dayOrTime, periodInWords, periodOf, timeZone } from '../../../src/cli/audit/period.ts';
 
 describe('the audit’s CSV', () => {
   for (const [cell, written] of [
@@ -27,6 +27,16 @@ describe('the audit’s CSV', () => {
 
 describe('the audit’s period', () => {
   const now = new Date('2026-03-10T23:59:59Z');
+
+  it('rejects a zone of three letters, and suggests a name', () => {
+    for (const zone of ['BST', 'EST', 'ist', 'Pst'])
+      assert.throws(() => timeZone(zone), /abbreviation.*such as Europe\/London/, zone);
+  });
+
+  it('accepts the abbreviations that mean what they say, and longer names', () => {
+    for (const zone of ['UTC', 'utc', 'GMT', 'CET', 'EET', 'MET', 'WET', 'EST5EDT', 'Asia/Dhaka'])
+      assert.equal(timeZone(zone), zone);
+  });
 
   for (const [zone, day, from, hours] of [
     ['Asia/Tokyo', undefined, '2026-03-10T15:00:00Z', 24],
