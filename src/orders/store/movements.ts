@@ -93,12 +93,21 @@ const OF_TENANT = '($3::text is null or o.tenant = $3)';
 const PLACED = `from orders o where ${OF_TENANT} and o.created_at >= ${SINCE} and o.created_at < $2`;
 
 /**
+ * A redaction moves no money. One from before `account_since` counts all the same: it may be its order's last change from
+ * before `order_change_times`, and so stand for all earlier ones.
+ */
+const IS_ONLY_REDACTION = `exists (
+  select from orders redacted where redacted.order_id = o.order_id and redacted.redacted_at = o.changed_at
+    and redacted.redacted_at > (select account_since from settings))`;
+
+/**
  * The earlier orders that have changed since. There is no upper bound, because some have only their last change. What
  * workers have noted of an open saga is no change.
  */
 const CHANGED = `
   from (
     select o.order_id from order_change_times o where o.changed_at >= ${SINCE} and o.created_at < ${SINCE} and ${OF_TENANT}
+      and not ${IS_ONLY_REDACTION}
     union select o.order_id from orders o where ${isOpen('o')}
     union select r.order_id from order_refunds r where ${isOpen('r')}
   ) as changed, lateral (select * from orders o where o.order_id = changed.order_id offset 0) o

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'csv-parse/sync';
+import { createMovementStore } from '../../../src/orders/store/movements.ts';
 import { migrate } from '../../../src/platform/postgres/migrate.ts';
 import { insertOrderRows } from '../../support/bulk-orders.ts';
 import { temporaryFolder } from '../../support/cleanup.ts';
 import { downgrade } from '../../support/older-schema.ts';
+import { LIMITS } from '../../support/orders.ts';
 import { createDatabase } from '../../support/postgres.ts';
 import type { TestDatabase } from '../../support/postgres.ts';
 import { command, jsonOf } from '../command.ts';
@@ -15,6 +17,7 @@ const FEBRUARY = ['--from', '2020-02-01', '--to', '2020-02-29'];
 const UNTIL_TODAY = ['--from', '2020-02-01'];
 
 const SCHEMA_OF_0_8_0 = '33';
+const SCHEMA_WITHOUT_CHANGE_TIMES = '31';
 
 describe('audit --movements', () => {
   let database: TestDatabase;
@@ -160,6 +163,44 @@ describe('audit --movements', () => {
       rows.map(({ date = '', amount }) => `${date.slice(0, 10)} ${amount}`),
       ['2020-01-10 -600', '2020-02-10 600', '2020-02-20 -300'],
     );
+  });
+
+  const redactAll = () => database.pool.query('select redact_order(order_id) from orders');
+  const refundInFebruary = (orderId: string) =>
+    read(
+      orderId,
+      { providerRefunds: [refund('succeeded')] },
+      { 're_1:succeeded': '2020-02-01T00:00:00.000Z' },
+    );
+
+  it('reads no order for its redaction, and keeps the movements of redacted orders', async () => {
+    await refundInFebruary(await place('2020-01-10T00:00:00Z', 20));
+    const disputed = await place('2020-01-11T00:00:00Z');
+    const february = {
+      from: new Date('2020-02-01'),
+      to: new Date('2020-03-01'),
+      tenant: undefined,
+    };
+
+    await redactAll();
+
+    assert.equal(await createMovementStore(database.pool, LIMITS).count(february), 1);
+    await read(disputed, dispute('dp_1', 'lost', 300));
+    assert.equal((await exported(...JANUARY)).lines.length, 21);
+    assert.deepEqual((await exported(...UNTIL_TODAY)).lines.sort(), [
+      'dispute -300 dp_1',
+      'refund -400 re_1',
+    ]);
+  });
+
+  it('finds the refund of an order whose only stored change is its redaction', async () => {
+    await downgrade(database.pool, SCHEMA_WITHOUT_CHANGE_TIMES);
+    await refundInFebruary(await place('2020-01-10T00:00:00Z'));
+    await redactAll();
+
+    await migrate('orders', database.url);
+
+    assert.deepEqual((await exported(...FEBRUARY)).lines, ['refund -400 re_1']);
   });
 
   it('finds a charge that ends just after midnight, and a refund that only a worker has noted', async () => {
