@@ -9,7 +9,7 @@ interface SendButtonProps {
   readonly children: ComponentChildren;
 }
 
-/** A button that changes something. It ignores the second click of a double click. */
+/** A button that changes something. It ignores the second click of a double click, and the repeats of a held Enter. */
 export function SendButton(props: SendButtonProps) {
   const { type = 'button', isOff, onPress, children } = props;
   return (
@@ -17,6 +17,7 @@ export function SendButton(props: SendButtonProps) {
       type={type}
       class={props.class}
       aria-disabled={isOff}
+      onKeyDown={pressOnce}
       onClick={(event) => {
         if (isOff || event.detail > 1) event.preventDefault();
         else onPress?.();
@@ -27,7 +28,7 @@ export function SendButton(props: SendButtonProps) {
   );
 }
 
-/** Makes a form submit only once while Enter is held down. */
+/** Makes a form or a button act only once while Enter is held down. */
 export function pressOnce(event: KeyboardEvent): void {
   if (event.repeat && event.key === 'Enter') event.preventDefault();
 }

@@ -5,7 +5,7 @@ import type { OrderDocument, RefundDocument } from '../../src/orders/documents.t
 import { heal } from '../support/heal.ts';
 import { shortTimeoutStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
-import { checkPage, sees, takeScreenshot } from './page.ts';
+import { checkPage, fillInAll, sees, takeScreenshot } from './page.ts';
 import { useTab } from './tab.ts';
 
 const REJECTED = { fault: 'error-before', status: 400 };
@@ -302,7 +302,6 @@ describe('an order’s account in the console', () => {
       assert.deepEqual(await buttons(), ['Pay outside', 'Replace', 'Withdraw']);
 
       await tab.button('Replace').click();
-      assert.equal(await tab.page.getByLabel('Amount').inputValue(), '10.00');
       await tab.page.getByLabel('Amount').fill('10.01');
       await tab.button('Refund $10.01').click();
       await sees(dialog(), 'at most $10.00');
@@ -319,10 +318,12 @@ describe('an order’s account in the console', () => {
     it('makes the Refund dialog ask, and keeps the answer with a request that got no response', async () => {
       await open();
       await tab.button('Refund').click();
+      await fillInAll(tab.page);
       await tab.button('Refund $45.00').click();
       await missingAnswer().waitFor();
       await checkPage(tab.page, 'refund-beside-failed');
       await tab.page.getByLabel('It replaces the failed refund of $10.00').check();
+      await fillInAll(tab.page);
       await tab.page.route('**/refunds', (route) =>
         route.request().method() === 'POST' ? route.fulfill({ status: 504 }) : route.continue(),
       );
@@ -343,6 +344,7 @@ describe('an order’s account in the console', () => {
     it('is not replaced twice', async () => {
       await open();
       await tab.button('Replace').click();
+      await fillInAll(tab.page);
       await tab.page.route('**/refunds', async (route) => {
         if (route.request().method() === 'POST') await refund({ replaces: failedId });
         await route.continue();
@@ -403,6 +405,7 @@ describe('an order’s account in the console', () => {
     await open();
 
     await tab.button('Replace').click();
+    await fillInAll(tab.page);
     await tab.button('Refund $45.00').click();
 
     await sees(result(), 'The refund of $45.00 succeeded');

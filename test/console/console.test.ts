@@ -17,7 +17,7 @@ import { shortTimeoutStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
 import { startBrowser } from './browser.ts';
-import { checkPage, sees, takeScreenshot } from './page.ts';
+import { checkPage, fillInAll, sees, takeScreenshot } from './page.ts';
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -145,6 +145,7 @@ describe('support console', function () {
     await press('Refund');
     await page.getByLabel('Restock').check();
     await page.getByLabel('Your name').fill('Grace');
+    await fillInAll(page);
     await press('Refund $43.85');
 
     await moneyIs('Refunded $45.00');
@@ -197,6 +198,7 @@ describe('support console', function () {
     await sees(entries(), 'Return requested', '1 × CAP');
     await sees(units, 'CAP21');
     await press('Refund');
+    await fillInAll(page);
     await press('Refund €19.50');
     await press('Return items');
     await press('Return 3 items');
@@ -209,7 +211,14 @@ describe('support console', function () {
       { amount: 1050, restock: true, items: [{ sku: 'MUG', quantity: 1 }] },
       { amount: 0, restock: true, items: [{ sku: 'CAP', quantity: 1 }] },
       { amount: 1950, restock: false },
-      { amount: 0, restock: true },
+      {
+        amount: 0,
+        restock: true,
+        items: [
+          { sku: 'MUG', quantity: 2 },
+          { sku: 'CAP', quantity: 1 },
+        ],
+      },
     ]);
     await takeScreenshot(page, 'returned');
   });
@@ -268,6 +277,7 @@ describe('support console', function () {
     await page.route('**/refunds', failFirst);
     await open(orderId);
     await press('Refund');
+    await fillInAll(page);
     await press('Refund $45.00');
 
     await sees(entries(), 'Refund of $45.00 failed', 'Failure code');
@@ -293,6 +303,7 @@ describe('support console', function () {
     await stack.payment.faults(REJECT_REFUNDS);
     await open(orderId);
     await press('Refund');
+    await fillInAll(page);
     await press('Refund $45.00');
     await moneyIs('Charged $45.00, refund of $45.00 stuck');
 
@@ -397,6 +408,7 @@ describe('support console', function () {
     await open(orderId);
     await press('Refund');
     await dialog().getByLabel('Restock').check();
+    await fillInAll(page);
     await press('Refund $45.00');
     await sees(main(), 'Restock after the refund of $45.00 needs an operator');
 
@@ -540,6 +552,7 @@ describe('support console', function () {
     await sees(main(), 'This token cannot act on it');
     await open(confirmed);
     await press('Refund');
+    await fillInAll(page);
     await press('Refund $45.00');
     await moneyIs('Refunded $45.00');
 

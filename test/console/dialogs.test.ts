@@ -8,7 +8,7 @@ import { shortTimeoutStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
 import { startBrowser } from './browser.ts';
-import { checkPage, sees, takeScreenshot } from './page.ts';
+import { checkPage, fillInAll, sees, takeScreenshot } from './page.ts';
 
 const ORDER = { userId: 'ada', amount: 4500, currency: 'USD' };
 const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
@@ -122,6 +122,7 @@ describe('the dialogs of the support console', function () {
       await place();
       await openDialog('Refund');
       await page.route(`**/orders/${orderId}`, (route) => route.abort());
+      await fillInAll(page);
 
       await confirm('Refund $45.00');
 
@@ -146,6 +147,7 @@ describe('the dialogs of the support console', function () {
       await confirm('Close');
 
       await press('Replace');
+      await fillInAll(page);
       await confirm('Refund $15.00');
 
       await sees(notice(), 'The refund of $15.00 succeeded');
@@ -206,6 +208,7 @@ describe('the dialogs of the support console', function () {
   it('stops saying that a refund succeeded once it has failed', async () => {
     await place();
     await openDialog('Refund');
+    await fillInAll(page);
     await confirm('Refund $45.00');
     await sees(notice(), 'The refund of $45.00 succeeded');
 
@@ -250,6 +253,7 @@ describe('the dialogs of the support console', function () {
       await place();
       await openDialog('Refund');
       await justBefore('**/refunds', () => refund({ amount: 1500 }));
+      await fillInAll(page);
 
       await confirm('Refund $45.00');
 
@@ -299,6 +303,7 @@ describe('the dialogs of the support console', function () {
       await place();
       await openDialog('Refund');
       await page.getByLabel('Reason').fill('4242 4242 4242 4242');
+      await fillInAll(page);
 
       await confirm('Refund $45.00');
 

@@ -1,4 +1,4 @@
-/** What the browser tests check on any page of the console. */
+/** What the browser tests check and do on any page of the console. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { AxeBuilder } from '@axe-core/playwright';
@@ -14,6 +14,10 @@ export async function sees(where: Locator, ...texts: readonly string[]): Promise
     .first()
     .waitFor();
 }
+
+/** Chooses the largest amount in the open refund dialog. */
+export const fillInAll = (page: Page): Promise<void> =>
+  page.getByRole('button', { name: 'Fill in all' }).click();
 
 export async function takeScreenshot(page: Page, name: string): Promise<void> {
   if (SCREENSHOTS === undefined) return;

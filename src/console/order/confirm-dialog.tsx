@@ -45,6 +45,7 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
   const result = useRef<Result>(undefined);
   // State changes only with the next render, and two submits may come before that.
   const inFlight = useRef(false);
+  const hasFirstClick = useRef(false);
   // The request itself changes the order, so the dialog shows what was confirmed until the response.
   const [confirmed, setConfirmed] = useState<ConfirmDialogProps>();
   const [failure, setFailure] = useState('');
@@ -59,6 +60,15 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
 
   // If this read fails, the page's next poll says so.
   const catchUp = (): Promise<unknown> => read().catch(() => undefined);
+
+  /** A double click on the button that opens the dialog ends on whatever has appeared under the pointer. */
+  function ignoreOpeningClick(event: MouseEvent): void {
+    if (event.detail === 1) hasFirstClick.current = true;
+    if (event.detail > 1 && !hasFirstClick.current) {
+      event.preventDefault();
+      event.stopPropagation();
+    }
+  }
 
   async function submit(form: HTMLFormElement): Promise<void> {
     if (inFlight.current || obstacle !== undefined) return;
@@ -88,6 +98,8 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
     <dialog
       ref={dialog}
       aria-labelledby="dialog-title"
+      onMouseDownCapture={ignoreOpeningClick}
+      onClickCapture={ignoreOpeningClick}
       onCancel={(event) => inFlight.current && event.preventDefault()}
       onClose={() => props.onClose(result.current)}
     >
@@ -99,7 +111,10 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
           void submit(event.currentTarget);
         }}
       >
-        <h2 id="dialog-title">{title}</h2>
+        {/* On a field or a button, a second press of the key that opened the dialog would act. */}
+        <h2 id="dialog-title" tabIndex={-1} autofocus>
+          {title}
+        </h2>
         <p class="notice" role="status">
           {obstacle}
         </p>

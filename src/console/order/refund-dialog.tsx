@@ -5,8 +5,9 @@ import type { Debt } from '../../domain/account/index.ts';
 import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { formatMoney } from '../../domain/money.ts';
-import { toMajorUnits, toMinorUnits } from '../amount.ts';
+import { toMinorUnits } from '../amount.ts';
 import { newKey, shopOf } from '../shop.ts';
+import { AmountField } from './amount-field.tsx';
 import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
 import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
 import { OpenDebts, openDebtsOf } from './open-debts.tsx';
@@ -40,12 +41,12 @@ export function RefundDialog(props: RefundDialogProps) {
   const refundable = replacedIn(details)?.left ?? refundableOf(details.order);
   const hasAmount = refundable > 0;
   const [kept, keep] = useKeptRequest(details);
-  const [typed, setTyped] = useState<string>();
+  const [typed, setTyped] = useState('');
   const [wantsRestock, setWantsRestock] = useState(!hasAmount);
   const [wanted, setWanted] = useState(returnable);
 
   // The order may have less left by now than the user has entered.
-  const text = hasAmount ? (typed ?? toMajorUnits(refundable, currency)) : '0';
+  const text = hasAmount ? typed : '0';
   const restock = (wantsRestock || !hasAmount) && returnable.length > 0;
   const chosen = withoutUnits(wanted, withoutUnits(wanted, returnable));
   const money = (minor: number): string => formatMoney(minor, currency);
@@ -63,10 +64,18 @@ export function RefundDialog(props: RefundDialogProps) {
     }
     if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
     if (restock && chosen.length === 0) throw new Error('Enter at least one unit to restock.');
-    const items = restock && !areSameUnits(chosen, returnable) ? chosen : undefined;
+    // Without `items`, the API would also restock units that have come free since the user chose.
+    const isPart = restock && !areSameUnits(chosen, details.order.items);
     return {
       key: newKey(),
-      body: { amount, replaces, reason: field('reason'), restock, items, who: field('who') },
+      body: {
+        amount,
+        ...(replaces !== undefined && { replaces }),
+        reason: field('reason'),
+        restock,
+        ...(isPart && { items: chosen }),
+        who: field('who'),
+      },
       earlier: details.refunds.map(({ refundId }) => refundId),
     };
   }
@@ -150,15 +159,7 @@ export function RefundDialog(props: RefundDialogProps) {
   return (
     <ConfirmDialog {...dialog} confirm={confirm}>
       {hasAmount && (!isReturn || replaces !== undefined) && (
-        <OpenDebts
-          order={details.order}
-          replaces={replaces}
-          onChoose={(refundId) => {
-            setReplaces(refundId);
-            // Other money keeps the amount that the user has entered.
-            if (refundId !== undefined) setTyped(undefined);
-          }}
-        />
+        <OpenDebts order={details.order} replaces={replaces} onChoose={setReplaces} />
       )}
       <p>
         {hasAmount
@@ -166,16 +167,7 @@ export function RefundDialog(props: RefundDialogProps) {
           : 'This puts items back into stock and moves no money. You cannot reverse it.'}
       </p>
       {hasAmount && (
-        <label>
-          Amount ({currency})
-          <input
-            required
-            inputMode="decimal"
-            autocomplete="off"
-            value={text}
-            onInput={(event) => setTyped(event.currentTarget.value)}
-          />
-        </label>
+        <AmountField currency={currency} all={refundable} text={typed} onChange={setTyped} />
       )}
       {hasAmount && returnable.length > 0 && (
         <label class="choice">

@@ -11,11 +11,11 @@ export interface RefundRequest {
   readonly body: {
     readonly amount: number;
     /** The ID of the failed refund whose debt it takes over. */
-    readonly replaces: string | undefined;
+    readonly replaces?: string;
     readonly reason: string | undefined;
     readonly restock: boolean;
-    /** Left out for all units, which also works without the capability `returns`. */
-    readonly items: OrderDocument['items'] | undefined;
+    /** Left out for all units of the order, which also works without the capability `returns`. */
+    readonly items?: OrderDocument['items'];
     readonly who: string | undefined;
   };
   /** The IDs of the refunds that the order had before. Some stored requests lack them. */

@@ -4,6 +4,7 @@ import { reasonOf } from '../../util/reason-of.ts';
 import { Failure, Time } from '../labels.tsx';
 import { OrderPage } from '../order/order-page.tsx';
 import { Card } from '../order/order-sections.tsx';
+import { SendButton } from '../send-button.tsx';
 import { shopOf } from '../shop.ts';
 import { canSetFaults, tokenOf } from '../tokens.tsx';
 import type { Tokens } from '../tokens.tsx';
@@ -120,9 +121,9 @@ function Services({ orderId, tokens }: OrderProps) {
       </table>
       {canSetFaults(tokens) && (
         <div class="buttons">
-          <button type="button" onClick={clear}>
+          <SendButton isOff={false} onPress={clear}>
             Clear faults and release held calls
-          </button>
+          </SendButton>
         </div>
       )}
       <p class="quiet" role="status">
