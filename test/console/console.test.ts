@@ -516,6 +516,7 @@ describe('support console', function () {
     await dialog().waitFor({ state: 'detached' });
     await enter(button('Pay outside'));
     await dialog().waitFor();
+    await page.keyboard.press('Tab');
     await page.keyboard.type('refunded by bank transfer');
     await page.keyboard.press('Enter');
 
