@@ -214,6 +214,7 @@ const SUITES = {
       'console/reference',
       'console/search',
       'console/sign-in',
+      'console/slips',
       'console/reviews',
       'console/support-work',
       'console/behind-proxy',
