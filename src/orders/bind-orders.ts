@@ -9,7 +9,7 @@ import { limitsOf } from '../platform/config/config.ts';
 import type { Config } from '../platform/config/config.ts';
 import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.ts';
 import { bindSaga } from '../saga/client/index.ts';
-import type { BoundSaga, WaitSweep } from '../saga/client/index.ts';
+import type { BoundSaga } from '../saga/client/index.ts';
 import { sagaStore } from '../saga/postgres/index.ts';
 import type { StoreListener } from '../saga/postgres/index.ts';
 import { codeSpan } from '../util/code-span.ts';
@@ -22,13 +22,10 @@ import {
   ordersEnded,
   requestLabel,
 } from './metrics.ts';
-import { readPayment } from './read-payment.ts';
 import { declaredReasonOf, pendingResponse, responseOf } from './responses.ts';
 import { ORDERS_TABLE } from './store/order-rows.ts';
+import { paymentCheck } from './wait-checks.ts';
 import { ORDER_WORKFLOW_PREFIX } from './workflow-id.ts';
-
-/** The feed of changes wakes the orders. These reads cover a feed that is incomplete, as with a key that cannot read events. */
-const BESIDE_FEED = { maxPerSecond: 5 };
 
 export type Orders = BoundSaga<Order>;
 
@@ -127,14 +124,4 @@ function shortSku(sku: string): string {
   const characters = Array.from(sku);
   const more = characters.length > MAX_SHOWN_SKU_LENGTH ? '…' : '';
   return characters.slice(0, MAX_SHOWN_SKU_LENGTH).join('') + more;
-}
-
-/** Reads pending payments in place of their workflows. For any other wait, or a charge that is not found, the workflow asks. */
-function paymentCheck({ payment, payments }: Config): WaitSweep<Order> | undefined {
-  if (!payments.capabilities.includes('pending')) return undefined;
-  return {
-    isPending: async ({ tenant, id, step }) =>
-      step === 'payment' && (await readPayment(payment, { tenant, id }))?.isPending === true,
-    ...(payments.capabilities.includes('changes') && BESIDE_FEED),
-  };
 }

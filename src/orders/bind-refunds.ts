@@ -16,6 +16,7 @@ import { REFUNDS_TABLE } from './store/refund-rows.ts';
 import { refundSaga } from '../workflows/refund-saga.ts';
 import { refundsEnded } from './metrics.ts';
 import { pendingRefundResponse, refundResponseOf } from './refund-responses.ts';
+import { refundCheck } from './wait-checks.ts';
 
 export type Refunds = BoundSaga<Refund>;
 
@@ -43,6 +44,7 @@ export function bindRefunds(
     limits: { ...limitsOf(config), recordTtlSeconds: RECORD_TTL_SECONDS },
     workflowIdPrefix: 'refund-',
     deriveId: refundIdOf,
+    sweep: refundCheck(config),
     // Its key never expires, so a refund whose record is lost gets its response from its row.
     keepsKeys: false,
     searchAttributes: ({ orderId }) => ({ [ORDER_ID_ATTRIBUTE]: orderId }),

@@ -77,6 +77,8 @@ export interface ChargeStatus {
   readonly nextAction: NextAction | null;
   /** The failure code of each refund that has failed, by downstream key. */
   readonly failedRefunds: ReadonlyMap<unknown, string | undefined>;
+  /** The downstream keys of the refunds that are pending. */
+  readonly pendingRefunds: ReadonlySet<unknown>;
   /**
    * Returns the payment's view, as `paymentViewOf` does. It is parsed on demand, because only the capability `changes`
    * defines its fields.
@@ -98,14 +100,14 @@ export async function readCharge(
   const body = await get(payment, `/charges/${encodeURIComponent(chargeKey)}`, () => !mustExist);
   if (body === undefined) return undefined;
   const { state = 'pending', nextAction, refunds } = body;
-  const failed = [refunds]
-    .flat()
-    .map((refund) => Object(refund) as Body)
-    .filter(({ status }) => status === 'failed');
+  const listed = [refunds].flat().map((refund) => Object(refund) as Body);
+  const failed = listed.filter(({ status }) => status === 'failed');
+  const pending = listed.filter(({ status }) => status === 'pending');
   return {
     isPending: state === 'pending',
     nextAction: state === 'pending' ? toNextAction(Object(nextAction) as Body) : null,
     failedRefunds: new Map(failed.map((one) => [one['refundKey'], factsOf(one).failureCode])),
+    pendingRefunds: new Set(pending.map((one) => one['refundKey'])),
     view: () => paymentViewOf(body),
   };
 }

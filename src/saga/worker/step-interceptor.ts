@@ -43,6 +43,8 @@ export interface AttemptReport extends Pick<
 
 export type AttemptListener = (report: AttemptReport) => void;
 
+const STUCK: Partial<StepRecord> = { state: 'stuck' };
+
 /** A saga's definition, and access to its rows. */
 interface SagaRows {
   readonly definition: SagaDefinition;
@@ -121,7 +123,11 @@ function runStep(
     if (leased !== undefined && 'settled' in leased) return skipped(leased.settled);
     const outcome = await callOnce(() => ({ ...begin(), ...earlierCallsIn(current) }), toFailure);
     const settled = await leased?.release(outcome);
-    if (outcome.error === undefined) return { attempts, result: outcome.result };
+    if (outcome.error === undefined) {
+      const { result } = outcome;
+      const isStuck = current?.steps?.some((one) => one.name === step && one.state === 'stuck');
+      return { attempts, result, ...(isPending(result) && isStuck && { before: STUCK }) };
+    }
     if (settled !== undefined && settled[field] !== 'refused') return skipped(settled);
     throw outcome.error;
   });

@@ -99,11 +99,11 @@ export function openWaits(
         () => undefined,
       );
     const isChecked = isSwept && !wait?.ignoresSweep;
-    let isDown = false;
+    let mustPoll = false;
     for (;;) {
       const waitedMs = Date.now() - begunMs;
       // Histories have a timer here, so a wait with checks sets one that the deadline overtakes.
-      const isQuiet = isChecked && timer && !isDown && waitedMs >= FIRST_POLL_MS;
+      const isQuiet = isChecked && timer && !mustPoll && waitedMs >= FIRST_POLL_MS;
       const delayMs = isQuiet ? deadlineMsOf(name) : pollDelayMs(wait, waitedMs);
       await condition(() => isWoken || deadline.hasPassed, delayMs, {
         summary: `Until the next poll: ${name}`,
@@ -113,8 +113,9 @@ export function openWaits(
       isWoken = false;
       const result = await call(true).catch(ignoreOutage);
       if (result !== undefined && !isPending(result.result)) return result;
-      // The wake that led to this call may not come again.
-      isDown = result === undefined;
+      // After an outage, the wake that led to this call may not come again. No check reads a step that is stored as stuck,
+      // as an earlier run may have left it.
+      mustPoll = result === undefined || result.before?.state === 'stuck';
       if (!isLast) continue;
       const type = SAGA_FAILURES.waitExpired;
       throw ApplicationFailure.retryable(
