@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
+import type { PayloadCodec } from '@temporalio/common';
 import type { TestWorkflowEnvironment } from '@temporalio/testing';
 import { pending } from '../../src/saga/model/index.ts';
 import { applyOnce, compensateOnce, remoteStep } from '../../src/saga/participant/index.ts';
@@ -172,6 +173,32 @@ describe('the test kit, with a third party,', function () {
       kit = await createTestKit({ saga, ...rest, limits, activities: { ...activities, cancel } });
 
       await kit.check(outagesOf(saga).find(({ step }) => step === 'car')!);
+    });
+
+    it('outlasts a workflow task during which a head start ends', async () => {
+      const saga = independentTourSaga;
+      const { activities, ...rest } = await services();
+      let cancels = 0;
+      let hasStalled = false;
+      const cancel: TourActivities['cancel'] = async (...args) => {
+        await activities.cancel(...args);
+        cancels += 1;
+      };
+      // Stalls the task that follows the first compensation, as a busy machine does.
+      const stall: PayloadCodec = {
+        encode: (payloads) => Promise.resolve(payloads),
+        decode: async (payloads) => {
+          if (cancels === 0 || hasStalled) return payloads;
+          hasStalled = true;
+          return sleep(1_500, payloads);
+        },
+      };
+      const slow = { ...rest, dataConverter: { payloadCodecs: [stall] } };
+      kit = await createTestKit({ saga, ...slow, activities: { ...activities, cancel } });
+
+      await kit.check(outagesOf(saga).find(({ step }) => step === 'hotel')!);
+
+      assert.ok(hasStalled);
     });
 
     it('finds a flight that cannot be cancelled before its tickets', async () => {

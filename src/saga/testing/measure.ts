@@ -27,6 +27,13 @@ const LIMITS = { stepDeadlineMs: 20_000, attentionAfterSeconds: 20 };
 /** An outage lasts until all other compensations have run, however long they take. */
 const OUTAGE_LIMITS = { attentionAfterSeconds: (2 * TIMEOUT_MS) / 1_000 };
 
+/**
+ * The time-skipping server never ends a workflow task that cancels a timer which has fired during that task.
+ * So a head start's timer is never cancelled, or never fires.
+ */
+const SHORT_HEAD_STARTS = { headStartsMs: 0, keepsHeadStartTimers: true };
+const ENDLESS_HEAD_STARTS = { headStartsMs: 86_400_000 };
+
 interface Rig<Input> {
   readonly saga: SagaDefinition<Input>;
   readonly input: (id: string) => Input | Promise<Input>;
@@ -119,7 +126,7 @@ export async function measure<Input>(
       record: { tenant: 'test', scope: 'test', keyDigest: sagaId, requestHash: sagaId },
       limits: limitsWith({ ...LIMITS, ...rig.limits, ...(isOutage && OUTAGE_LIMITS) }),
       ...flagsOf(definition),
-      ...(isOutage && { headStartsMs: 0 }),
+      ...(isOutage ? SHORT_HEAD_STARTS : ENDLESS_HEAD_STARTS),
       hasFixedDeadlines: true,
       isFirstStart: true,
       isCancelled: false,

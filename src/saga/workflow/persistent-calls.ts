@@ -5,6 +5,7 @@ import {
   isCancellation,
   log,
   setHandler,
+  sleep,
   TemporalFailure,
 } from '@temporalio/workflow';
 import {
@@ -75,13 +76,17 @@ export function openPersistentCalls(
       settling.push(settle(name));
       const later = steps.length - 1 - index;
       if (later === 0) break;
-      await condition(
-        () => progress.of(name)[field] !== 'running',
-        headStartMs(Date.now() - begunMs, later, start.headStartsMs),
-        { summary: `Head start: ${name}` },
-      );
+      await headStart(name, headStartMs(Date.now() - begunMs, later, start.headStartsMs));
     }
     await Promise.all(settling);
+  }
+
+  function headStart(name: string, delayMs: number): Promise<unknown> {
+    const hasEnded = (): boolean => progress.of(name)[field] !== 'running';
+    const options = { summary: `Head start: ${name}` };
+    return start.keepsHeadStartTimers
+      ? Promise.race([condition(hasEnded), sleep(delayMs, options)])
+      : condition(hasEnded, delayMs, options);
   }
 
   async function settle(name: string): Promise<void> {
