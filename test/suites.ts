@@ -130,6 +130,7 @@ const SUITES = {
       'saga/wait-checks',
       'saga/waits',
       'workflows/head-starts',
+      'workflows/pending-refunds',
       'workflows/shop-steps',
     ],
     // Other slow tests, and those that need Linux, git, ps or openssl.
