@@ -116,7 +116,8 @@ async function decideThatPaid(system: System, orderId: string): Promise<void> {
   await until(async () => (await asking()) !== undefined);
   const { refundId, debt } = (await asking())!;
   const path = `/orders/${orderId}/refunds/${refundId}/decide`;
-  const { status, text } = await asOperator(system, path, { paidBy: debt!.next.about });
+  assert.ok(debt?.next.do === 'decide');
+  const { status, text } = await asOperator(system, path, { paidBy: debt.next.about });
   assert.equal(status, 200, text);
 }
 

@@ -29,8 +29,8 @@ export async function readDispute(
 /** What Stripe has given back of a lost dispute, in the dispute's currency. Each transaction has the rate of its own day. */
 function reinstatedOf(dispute: Stripe.Dispute): number {
   if (dispute.status !== 'lost') return 0;
-  const { balance_transactions: transactions = [] }: Partial<Stripe.Dispute> = dispute;
-  return transactions
+  // The SDK passes on whatever JSON it gets.
+  return ((dispute as Partial<Stripe.Dispute>).balance_transactions ?? [])
     .filter(({ amount }) => amount > 0)
     .reduce((sum, { amount, exchange_rate: rate }) => sum + Math.ceil(amount / (rate ?? 1)), 0);
 }
