@@ -1,4 +1,4 @@
-/** The shop's prices, in cents. The browser sends only SKUs and quantities. */
+/** The shop's prices, in cents. The browser's total is only compared with them. */
 export const CURRENCY = 'USD';
 export const MAX_QUANTITY = 9;
 export const PRODUCTS = [
@@ -8,11 +8,7 @@ export const PRODUCTS = [
   { sku: 'DRIPPER', name: 'Clay dripper', note: 'From a small batch', price: 3200 },
 ];
 
-/**
- * Turns a cart such as `{ MUG: 2 }` into an order's fields. Returns undefined for an empty or invalid cart.
- *
- * A retry must send the same order. If your prices change, store this result under the checkout's key.
- */
+/** Turns a cart such as `{ MUG: 2 }` into an order's fields. Returns undefined for an empty or invalid cart. */
 export function priceCart(cart) {
   const lines = PRODUCTS.map((product) => ({ ...product, quantity: cart?.[product.sku] })).filter(
     ({ quantity }) => Number.isInteger(quantity) && quantity >= 1 && quantity <= MAX_QUANTITY,

@@ -28,17 +28,13 @@ const stripe = env.STRIPE_PUBLISHABLE_KEY && {
 const parcels = new Set();
 
 /** Places the order, or reports the one that this key has already placed. */
-async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
+async function checkout({ key, cart, total, paymentMethod, isOld }, { origin }) {
   if (typeof key !== 'string' || !/^[\da-f-]{36}$/.test(key) || !paymentMethod)
     return rejected('A checkout needs a UUID as its key, and a payment method.');
-  if (isOld)
-    return (
-      (await placedWith(key)) ??
-      rejected('Your earlier attempt never reached us. Nothing was charged.')
-    );
   const priced = priceCart(cart);
-  // The catalog may have changed since this key placed its order.
-  if (!priced) return (await placedWith(key)) ?? rejected('We cannot sell what is in this bag.');
+  const objection = objectionTo({ total, isOld }, priced);
+  // This key may have placed its order earlier, before the catalog changed.
+  if (objection) return (await placedWith(key)) ?? rejected(objection);
   // Stripe.js shows 3-D Secure on the page. The demo's bank is another page, which needs the way back.
   const order = {
     userId: 'guest',
@@ -54,7 +50,7 @@ async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
     return await resultOf(result);
   } catch (error) {
     if (error.type === 'duplicate-order') return resultOf(error);
-    // A price has changed since, another tab has sent this key with another card, or the response has expired.
+    // This key has placed an order with another card, bag or price, or the response has expired.
     const isTaken = ['idempotency-key-reused', 'idempotency-key-expired'].includes(error.type);
     const earlier = isTaken && (await placedWith(key));
     if (earlier) return earlier;
@@ -63,6 +59,16 @@ async function checkout({ key, cart, paymentMethod, isOld }, { origin }) {
       throw error;
     return rejected(error.message);
   }
+}
+
+/** Why an attempt may not place an order now. The customer pays only a total that the page has shown. */
+function objectionTo({ total, isOld }, priced) {
+  if (isOld) return 'Your earlier attempt never reached us. Nothing was charged.';
+  if (!priced) return 'We cannot sell what was in this bag. Check it, and pay again.';
+  if (!Number.isInteger(total)) return 'A checkout needs the total that the page shows, in cents.';
+  if (total !== priced.amount)
+    return 'Our prices have changed. Check the new total, and pay again.';
+  return undefined;
 }
 
 const rejected = (detail) => ({ status: 'rejected', detail });

@@ -39,7 +39,7 @@ export function explainFailure(outcome, products) {
 
 /** The smallest quantity of a short SKU that is known to be too many. */
 export const tooManyOf = ({ cart, left }, sku) =>
-  Math.min(cart[sku], (left?.[sku] ?? Infinity) + 1);
+  Math.min(cart[sku] ?? 1, (left?.[sku] ?? Infinity) + 1);
 
 const adviceFor = (name, quantity) =>
   quantity === 1

@@ -2,15 +2,16 @@
 import {
   beginAttempt,
   finish,
-  forgetOldOutcome,
+  forgetOldResults,
   pause,
   saveCart,
   savedAttempt,
   savedBag,
   savedOutcome,
+  savedTooMany,
   send,
 } from './checkout.js';
-import { explainFailure, tooManyOf } from './failures.js';
+import { explainFailure } from './failures.js';
 import { demoPayments, stripePayments } from './payments.js';
 
 const $ = (selector, root = document) => root.querySelector(selector);
@@ -18,13 +19,13 @@ const { products, currency, maxQuantity, stripe } = await loadShop();
 const dollars = new Intl.NumberFormat('en-US', { style: 'currency', currency });
 const money = (cents) => dollars.format(cents / 100);
 
-forgetOldOutcome();
+forgetOldResults();
 // The demo's bank adds this to the order's returnUrl. Never look an order up by it: it may be another customer's.
 const hasReturned = new URLSearchParams(location.search).has('orderId');
 history.replaceState(null, '', '/');
 
-/** By SKU, a quantity that was out of stock. Only the customer changes the bag, so Pay waits until it has fewer. */
-const tooMany = {};
+/** The bag and the total that the page shows. Pay sends these, and the server refuses any total but its own. */
+let shown;
 let payments;
 /** Defined while the page waits for the payment method. */
 let collecting;
@@ -41,7 +42,7 @@ const savedCart = () =>
   );
 const totalOf = (cart) =>
   products.reduce((sum, { sku, price }) => sum + price * (cart[sku] ?? 0), 0);
-const isShort = (sku) => savedCart()[sku] >= tooMany[sku];
+const isShort = (sku) => savedCart()[sku] >= savedTooMany()[sku];
 
 async function loadShop() {
   for (let round = 0; ; round++) {
@@ -73,15 +74,22 @@ function change(sku, by) {
   const cart = savedCart();
   cart[sku] = (cart[sku] ?? 0) + by;
   if (cart[sku] <= 0) delete cart[sku];
-  saveCart(cart);
-  say();
+  try {
+    saveCart(cart);
+    say();
+  } catch (error) {
+    say('bad', error.message);
+  }
   render();
 }
 
 function render() {
   const cart = savedCart();
   const isPaying = savedAttempt() !== null || collecting !== undefined;
-  const total = totalOf(cart);
+  // An attempt keeps its total, also if the prices have changed since.
+  const total = savedAttempt()?.total ?? totalOf(cart);
+  const tooMany = savedTooMany();
+  shown = { bag: savedBag(), cart, total };
   for (const { sku, name, price, card, line } of views) {
     const quantity = cart[sku] ?? 0;
     const isSoldOut = tooMany[sku] === 1;
@@ -94,6 +102,7 @@ function render() {
     $('.stock', line).textContent = isSoldOut ? 'Sold out' : `Fewer than ${tooMany[sku]} left`;
     $('.stock', line).hidden = !isShort(sku);
     $('.price', line).textContent = money(price * quantity);
+    $('.price', line).hidden = total !== totalOf(cart);
     $('button', line).disabled = isPaying;
   }
   $('#count').textContent = Object.values(cart).reduce((sum, quantity) => sum + quantity, 0);
@@ -161,8 +170,14 @@ function showWait(result) {
 
 function showOutcome(outcome) {
   if (outcome.status === 'confirmed') return void showReceipt(outcome);
-  for (const sku of outcome.skus ?? []) tooMany[sku] = tooManyOf(outcome, sku);
   say('bad', ...explainFailure(outcome, products));
+  if (outcome.status === 'rejected') void reloadIfOutdated();
+}
+
+/** The bag and the outcome are saved, so the customer then sees them with the new prices. */
+async function reloadIfOutdated() {
+  const latest = await loadShop();
+  if (JSON.stringify(latest.products) !== JSON.stringify(products)) location.reload();
 }
 
 async function showReceipt({ orderId, amount }) {
@@ -192,10 +207,10 @@ async function pay(event) {
 
 /** Two clicks share one wait for the payment method. Otherwise the slower one could start after the order has ended. */
 function newAttempt() {
-  const bag = { key: savedBag().key, cart: savedCart() };
+  const offer = shown;
   collecting ??= payments
     .collect()
-    .then((paymentMethod) => beginAttempt(bag, paymentMethod))
+    .then((paymentMethod) => beginAttempt(offer, paymentMethod))
     .finally(() => (collecting = undefined));
   render();
   return collecting;
@@ -223,6 +238,17 @@ async function cancel() {
   await followOrder();
 }
 
+let clicked;
+
+/** The first click of a double click can move another button under the pointer, such as the next line's "−". */
+function ignoreStrayClick(event) {
+  if (event.detail <= 1) clicked = event.target;
+  if (event.target === clicked) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
+document.addEventListener('click', ignoreStrayClick, { capture: true });
 $('#form').onsubmit = pay;
 // The first click of a double click may have been declined already.
 $('#pay').onclick = (event) => {

@@ -17,6 +17,13 @@ const MUG = 'Stoneware mug';
 const DRIPPER = 'Clay dripper';
 const KETTLE = 'Gooseneck kettle';
 
+const UNUSABLE_STORAGE = {
+  blocked: `Object.defineProperty(window, 'localStorage', {
+    get() { throw new DOMException('Access is denied for this document.', 'SecurityError'); },
+  })`,
+  full: `Storage.prototype.setItem = () => { throw new DOMException('Full.', 'QuotaExceededError'); }`,
+};
+
 describe('the storefront on the demo provider', function () {
   this.timeout(300_000);
   let shop: Shop;
@@ -32,19 +39,7 @@ describe('the storefront on the demo provider', function () {
     await until(async () => (await fetch(url, { method: 'POST', headers, body })).ok);
   }
 
-  /** The new orders, each as its outcome and its entries in the payment service's ledger. */
-  async function outcomes(): Promise<string[]> {
-    const lines = (await shop.newOrders()).map(async ({ orderId }) => {
-      // The page does not wait for a failed order's compensations.
-      const { status, reason } = await shop.api.orders.wait(orderId);
-      const url = `http://127.0.0.1:${shop.env['PAYMENT_PORT']!}/ledger?orderId=${orderId}`;
-      const entries = (await (await fetch(url)).json()) as { kind: string; amount: number }[];
-      return [reason ?? status, ...entries.map(({ kind, amount }) => `${kind} ${amount}`)].join(
-        ', ',
-      );
-    });
-    return Promise.all(lines);
-  }
+  const outcomes = () => shop.outcomes();
 
   before(async () => {
     shop = await startShop();
@@ -311,6 +306,57 @@ describe('the storefront on the demo provider', function () {
       assert.deepEqual(await outcomes(), ['out-of-stock, charge 8800, refund 8800']);
     });
 
+    it('keeps a sold-out mark after the bag has changed and the page is reloaded, for an hour', async () => {
+      const { page, add, remove, pay, reads, button } = customer;
+      await add(DRIPPER);
+      await pay();
+      await reads(`${DRIPPER} is sold out`);
+      await remove(DRIPPER);
+      assert.deepEqual(await outcomes(), ['out-of-stock, charge 5600, refund 5600']);
+
+      await page.reload();
+
+      await button('Pay $24.00').waitFor();
+      assert.equal(await button(`: ${DRIPPER}`).textContent(), 'Sold out');
+      await page.clock.setFixedTime(Date.now() + 61 * 60_000);
+      await page.reload();
+      await add(DRIPPER);
+      await button('Pay $56.00').click({ trial: true });
+    });
+
+    it('removes no second product if its line moves under a double click', async () => {
+      const { page, add, button } = customer;
+      await add('House beans');
+
+      await button(`Remove one ${MUG}`).dblclick();
+
+      assert.equal(await page.locator('#total').textContent(), '$16.50');
+    });
+
+    it('counts each quick click on one product', async () => {
+      const { page, button } = customer;
+
+      await button(`Add to bag: ${MUG}`).click({ clickCount: 3 });
+      await button(`Remove one ${MUG}`).dblclick();
+
+      assert.equal(await page.locator('#count').textContent(), '2');
+    });
+
+    for (const [state, script] of Object.entries(UNUSABLE_STORAGE)) {
+      it(`shows the shelf if the browser’s storage is ${state}, and says why it cannot sell`, async () => {
+        const { page, add, reads, leave } = await visit(browser, shop, (opened) =>
+          opened.addInitScript(script),
+        );
+
+        await add(MUG);
+
+        await reads('cannot save your bag', 'Allow');
+        assert.ok(await page.locator('#pay').isDisabled());
+        await checkPage(page, 'storefront-no-storage');
+        await leave();
+      });
+    }
+
     it('keeps a long bag off the tips on a laptop’s screen', async () => {
       const { page, add, reads } = customer;
       await page.setViewportSize({ width: 1280, height: 800 });
@@ -515,7 +561,7 @@ describe('the storefront on the demo provider', function () {
 
   describe('without a browser', () => {
     it('takes no price from the browser, and rejects an invalid cart', async () => {
-      const attempt = { key: randomUUID(), paymentMethod: 'pm_ok', amount: 1 };
+      const attempt = { key: randomUUID(), paymentMethod: 'pm_ok', amount: 1, total: 4800 };
       for (const cart of [null, {}, { MUG: -1 }, { MUG: 1.5 }, { MUG: 1, OTHER: 1 }]) {
         assert.match(
           await (await post('/api/checkout', { ...attempt, cart })).text(),
@@ -529,7 +575,7 @@ describe('the storefront on the demo provider', function () {
     });
 
     it('reports a key’s order, and its amount, also if the catalog has changed since', async () => {
-      const attempt = { key: randomUUID(), paymentMethod: 'pm_ok' };
+      const attempt = { key: randomUUID(), paymentMethod: 'pm_ok', total: 2400 };
       await post('/api/checkout', { ...attempt, cart: { MUG: 1 } });
 
       // To the server, these carts are one with a new price and one with a product that is gone.
