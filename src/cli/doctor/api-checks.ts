@@ -9,6 +9,7 @@ import { credentialOf } from '../deployment.ts';
 import type { Deployment } from '../deployment.ts';
 import { check, fail, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
+import { isTimeout } from './timeouts.ts';
 
 /** `/readyz` limits its own checks to two seconds. */
 export const TIMEOUT_MS = 5_000;
@@ -133,6 +134,9 @@ export function skewResult(whose: string, skewMs: number, maxMs: number): Result
 export function get(service: Service, path: string): Promise<ServiceResponse> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   return callService(service, { method: 'GET', path }, signal).catch((cause: unknown) => {
-    throw new Error(`${service.url}${path} can not be reached: ${reasonOf(cause)}`, { cause });
+    const problem = isTimeout(cause)
+      ? `does not respond within ${TIMEOUT_MS / 1_000} s`
+      : `can not be reached: ${reasonOf(cause)}`;
+    throw new Error(`${service.url}${path} ${problem}`, { cause });
   });
 }

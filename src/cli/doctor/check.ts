@@ -1,4 +1,5 @@
 import { reasonOf } from '../../util/reason-of.ts';
+import { isTimeout, TIMEOUT_ADVICE } from './timeouts.ts';
 
 /** The result of one check. `fail` means that orders cannot be processed correctly. */
 export interface Check {
@@ -20,7 +21,7 @@ export const fail = (detail: string, todo: string): Result => ({ state: 'fail', 
 /** Thrown if a check cannot run, for a reason that another line of the report gives. */
 export class Skipped extends Error {}
 
-/** Runs one check. If it throws, it fails with the advice in `todo`. */
+/** Runs one check. If it throws, it fails with the advice in `todo`, unless it has only timed out. */
 export async function check(
   name: string,
   todo: string,
@@ -31,6 +32,6 @@ export async function check(
   } catch (error) {
     if (error instanceof Skipped)
       return { name, state: 'fail', detail: 'not checked', isSkipped: true };
-    return { name, ...fail(reasonOf(error), todo) };
+    return { name, ...fail(reasonOf(error), isTimeout(error) ? TIMEOUT_ADVICE : todo) };
   }
 }

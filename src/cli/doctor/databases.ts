@@ -6,11 +6,12 @@ import type { OrderReader } from '../../orders/store/orders.ts';
 import { limitsOf } from '../../platform/config/config.ts';
 import type { Config } from '../../platform/config/config.ts';
 import type { DatabaseName } from '../../platform/postgres/migrate.ts';
-import { commandPool, isConnectTimeout } from '../../platform/postgres/pool.ts';
+import { commandPool } from '../../platform/postgres/pool.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import { TIMEOUT_MS } from './api-checks.ts';
 import { fail, Skipped, warn } from './check.ts';
 import type { Check } from './check.ts';
+import { isTimeout, TIMEOUT_ADVICE } from './timeouts.ts';
 
 export interface Databases extends AsyncDisposable {
   /** Those that have a URL. A service's database is optional, because another team may run the service. */
@@ -94,7 +95,7 @@ function connectionTo(url: string): Connection {
         client.release();
         return undefined;
       },
-      (error: unknown) => (isConnectTimeout(error) ? TIMED_OUT : reasonOf(error)),
+      (error: unknown) => (isTimeout(error) ? TIMED_OUT : reasonOf(error)),
     );
   return {
     pool,
@@ -116,7 +117,7 @@ const NOT_SET: Check = {
 function findingOf(failure: string, names: readonly DatabaseName[]): Check {
   const todo =
     failure === TIMED_OUT
-      ? 'Postgres or this machine may be overloaded, or a firewall may drop the connection. Run doctor again.'
+      ? TIMEOUT_ADVICE
       : 'Check that Postgres is running and that the URL is correct.';
   return { name: 'Postgres', ...fail(`not checked for ${names.join(', ')}: ${failure}`, todo) };
 }

@@ -1,6 +1,6 @@
 import { fullDiskUnder } from '../../launcher/full-disk.ts';
 import { urlWarnings } from '../../platform/postgres/url.ts';
-import { connectTemporal, temporalConfig } from '../../platform/temporal/connect.ts';
+import { temporalConfig } from '../../platform/temporal/connect.ts';
 import type { Context } from '../command.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
@@ -22,7 +22,7 @@ import { paymentChecks, readProvider } from './payment-checks.ts';
 import { encodingChecks, postgresChecks, spaceChecks } from './postgres-checks.ts';
 import { queueChecks } from './queue-checks.ts';
 import { shopStepChecks } from './shop-step-checks.ts';
-import { temporalChecks } from './temporal-checks.ts';
+import { connectForChecks, temporalChecks } from './temporal-checks.ts';
 import { unpaidResolveCheck } from './unpaid-resolves.ts';
 
 const COLOURS: Readonly<Record<Check['state'], Style>> = {
@@ -44,7 +44,7 @@ export async function doctor(
       : `Checking the stack on ${stackFolder} …`,
   );
   await using databases = await openDatabases(config);
-  const { client, namespace, close } = connectTemporal(temporalConfig(env));
+  const { client, namespace, close } = connectForChecks(temporalConfig(env));
   try {
     const provider = readProvider(config.payment);
     const checks = await Promise.all([

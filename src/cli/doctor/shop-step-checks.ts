@@ -2,9 +2,8 @@
 import { entriesIn, SHOP_SETTINGS, SHOP_STEP_KINDS } from '../../domain/added-steps.ts';
 import type { ShopStepKind } from '../../domain/added-steps.ts';
 import type { Config, Service } from '../../platform/config/config.ts';
-import { callService } from '../../platform/downstream/client.ts';
 import { activeNames, byPlannedName } from '../../platform/downstream/shop-services.ts';
-import { TIMEOUT_MS } from './api-checks.ts';
+import { get } from './api-checks.ts';
 import { check, fail, ok, warn } from './check.ts';
 import type { Check, Result } from './check.ts';
 import type { Databases } from './databases.ts';
@@ -53,8 +52,7 @@ function ofSetting(config: Config, kind: ShopStepKind, planned: readonly string[
 
 /** The contract has no call without an effect, so any response to a GET counts, also a 404. */
 async function probe(service: Service): Promise<Result> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const { status } = await callService(service, { method: 'GET', path: '' }, signal);
+  const { status } = await get(service, '');
   return SUSPECT_STATUSES.has(status)
     ? warn(`${service.url} returns ${status}`, 'Check the service, and the credentials in its URL.')
     : ok(`${service.url} responds`);

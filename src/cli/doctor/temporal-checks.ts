@@ -1,6 +1,13 @@
-import { ScheduleNotFoundError, WorkflowNotFoundError } from '@temporalio/client';
+import {
+  defaultGrpcRetryOptions,
+  makeGrpcRetryInterceptor,
+  ScheduleNotFoundError,
+  WorkflowNotFoundError,
+} from '@temporalio/client';
 import type { Client, ScheduleExecutionResult } from '@temporalio/client';
 import type { Config } from '../../platform/config/config.ts';
+import { connectTemporal } from '../../platform/temporal/connect.ts';
+import type { Temporal, TemporalConfig } from '../../platform/temporal/connect.ts';
 import {
   isRecent,
   noneIsCurrent,
@@ -21,6 +28,23 @@ const TIMEOUT_MS = 5_000;
 
 const UNREACHABLE =
   'Check that Temporal is running, and check TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE and the credentials.';
+
+/** The gRPC code of a connection that has failed. */
+const UNAVAILABLE: ReadonlySet<number> = new Set([14]);
+const CONNECT_ATTEMPTS = 3;
+
+/** By default, the SDK retries a refused connection until the timeout, so a server that is down would pass for a slow one. */
+export function connectForChecks(config: TemporalConfig): Temporal {
+  const usual = defaultGrpcRetryOptions();
+  const brief = defaultGrpcRetryOptions({ maxAttempts: CONNECT_ATTEMPTS });
+  const retries = makeGrpcRetryInterceptor({
+    ...usual,
+    retryableDecider: (attempt, status) =>
+      (UNAVAILABLE.has(status.code) ? brief : usual).retryableDecider(attempt, status),
+  });
+  const connectionOptions = { ...config.connectionOptions, interceptors: [retries] };
+  return connectTemporal({ ...config, connectionOptions });
+}
 
 /** Checks the server's version, the namespace's retention, the search attributes, the workers and the schedules. */
 export function temporalChecks(

@@ -12,6 +12,7 @@ import { amountsOfLedger, readLedger } from '../evidence/evidence.ts';
 import { check, ok, warn } from './check.ts';
 import type { Check } from './check.ts';
 import type { Databases } from './databases.ts';
+import { isTimeout } from './timeouts.ts';
 
 /** An operator may have paid in a way that the provider never shows, so the warning must end by itself. */
 const DAYS = 30;
@@ -49,7 +50,10 @@ async function isPaidByLedger(
 ): Promise<boolean> {
   if (order.payment !== null) return false;
   const { id, tenant } = order;
-  const ledger = await readLedger({ ...payment, tenant }, id).catch(() => undefined);
+  const ledger = await readLedger({ ...payment, tenant }, id).catch((error: unknown) => {
+    if (isTimeout(error)) throw error;
+    return undefined;
+  });
   if (ledger === undefined) return false;
   const own = (await createRefundStore(pool).ofOrder(tenant, id)).map(toOwnRefund);
   return (

@@ -4,6 +4,7 @@ import type pg from 'pg';
 import { reasonOf } from '../../util/reason-of.ts';
 import { fail, ok, warn } from './check.ts';
 import type { Result } from './check.ts';
+import { isTimeout } from './timeouts.ts';
 
 /** About 300 kB. */
 const ROWS = 8_000;
@@ -35,6 +36,7 @@ export async function probeWrite(client: pg.ClientBase): Promise<Result> {
       create ${rights.mayCreate ? '' : 'temporary'} table ${table} as select generate_series(1, ${ROWS})`);
     return ok('a write that needs new space works');
   } catch (error) {
+    if (isTimeout(error)) throw error;
     if (NOT_ALLOWED.includes((error as pg.DatabaseError).code)) return NOT_CHECKED;
     return fail(
       `a write that needs new space fails: ${reasonOf(error)}`,
