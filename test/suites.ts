@@ -37,6 +37,7 @@ const SUITES = {
       'api/order-events',
       'saga/outcome-feed',
       'cli/doctor-logins',
+      'cli/doctor-timeouts',
       'platform/postgres/autovacuum',
       'platform/postgres/pool',
       'platform/postgres/transaction',

@@ -88,7 +88,7 @@ describe('doctor', () => {
   const events = () => Promise.resolve({ events: [] });
   for (const [title, traits, expected] of [
     ['warns of a provider without events', {}, ['provider events']],
-    ['accepts a live provider with events', { events, isLive: true }, []],
+    ['accepts a provider with events', { events }, []],
   ] as const) {
     it(title, async () => {
       const { pool, drop } = await createDatabase('payment');
