@@ -4,6 +4,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { temporaryFolder } from '../../support/cleanup.ts';
 import { freePort } from '../../../src/platform/http/free-port.ts';
@@ -51,6 +52,21 @@ describe('a pool of connections', () => {
 
     assert.deepEqual(product.rows, [{ statement_timeout: '10s' }]);
     assert.deepEqual(test.rows, [{ statement_timeout: '1min' }]);
+  });
+
+  it('keeps a connection through a quiet minute', async () => {
+    const pool = poolOn(database.url);
+    const client = await pool.connect();
+    mock.timers.enable({ apis: ['setTimeout'] });
+    try {
+      client.release();
+      mock.timers.tick(60_000);
+
+      assert.equal(pool.idleCount, 1);
+    } finally {
+      mock.timers.reset();
+      await pool.end();
+    }
   });
 
   it('rejects callers at once when its queue is full, and serves the others', async () => {
