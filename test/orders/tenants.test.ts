@@ -112,8 +112,11 @@ const INTRUSIONS: {
     missing: async ({ sagas }, { owned: { orderId } }) => {
       assert.deepEqual([...(await sagas.missing([{ tenant: INTRUDER, id: orderId }]))], [orderId]);
     },
-    withStatus: async ({ sagas }, { owned: { orderId: id } }) => {
-      assert.equal((await sagas.withStatus([{ tenant: INTRUDER, id }], SAGA_STATUSES)).size, 0);
+    untouchedWithStatus: async ({ sagas }, { owned: { orderId: id } }) => {
+      assert.equal(
+        (await sagas.untouchedWithStatus([{ tenant: INTRUDER, id }], SAGA_STATUSES, 0)).size,
+        0,
+      );
     },
     restore: ({ sagas }, { wanted, request }) => sagas.restore(anInput(wanted), request),
     deleteUnused: ({ sagas }, { owned }) => sagas.deleteUnused(INTRUDER, owned.orderId),

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { reconcileOnce } from '../../src/saga/client/index.ts';
 import { isIdle, lookUp } from '../../src/saga/client/temporal/runs.ts';
 import type { SagaProgress } from '../../src/saga/common/index.ts';
 import { resetTo, resetToStart } from '../support/reset.ts';
@@ -156,12 +157,19 @@ describe('a stuck call of a library saga', () => {
       return () => resetTo(rig.client, trip.workflowId, lastIdle, { dropsSignals: true });
     }
 
+    const isOpen = ({ workflowId }: { workflowId: string }) =>
+      `WorkflowId = '${workflowId}' and ExecutionStatus = 'Running'`;
+
     it('does not keep the workflow of an ended saga open', async () => {
       const trip = await rig.stuck();
       const reset = await actWhenIdle(trip, () => trip.act('resolve'));
       const outcome: unknown = await trip.handle.result();
       await reset();
 
+      // A saga that has just ended is listed as open only because visibility lags, so it costs no lookup.
+      await until(async () => (await rig.client.workflow.count(isOpen(trip))).count === 1);
+      const round = await reconcileOnce([rig.trips], { untouchedSeconds: 3_600 });
+      assert.equal(round['released'], undefined);
       await until(async () => (await rig.reconcile())['released'] === 1);
 
       assert.deepEqual([await trip.handle.result(), trip.calls], [outcome, ['flight']]);

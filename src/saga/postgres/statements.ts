@@ -214,9 +214,10 @@ export function statementsFor(table: SagaTable<unknown>) {
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
       where not exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id)`,
 
-    withStatus: `
+    untouchedWithStatus: `
       select seen.id from unnest($1::text[], $2::text[]) as seen (tenant, id)
-      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3))`,
+      where exists (select from ${name} o where o.tenant = seen.tenant and o.${id} = seen.id and o.status = any($3)
+        and o.updated_at not between now() - make_interval(secs => $4::integer) and now())`,
 
     withoutRow: `
       select seen.id from unnest($1::text[]) as seen (id)

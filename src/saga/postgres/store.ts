@@ -178,9 +178,12 @@ export function createStore<Input>(
     /** @returns the ids that have no row. */
     missing: (sagas: readonly Ref[]) => idsAmong(sagas, sql.missing),
 
-    /** @returns the ids whose row has one of the statuses. */
-    withStatus: (sagas: readonly Ref[], statuses: readonly SagaStatus[]) =>
-      idsAmong(sagas, sql.withStatus, statuses),
+    /** @returns the ids whose row has one of the statuses, and has not changed for this many seconds. */
+    untouchedWithStatus: (
+      sagas: readonly Ref[],
+      statuses: readonly SagaStatus[],
+      seconds: number,
+    ) => idsAmong(sagas, sql.untouchedWithStatus, statuses, seconds),
 
     /** @returns the workflow IDs that no row has. */
     async withoutRow(workflowIds: readonly string[]): Promise<readonly string[]> {

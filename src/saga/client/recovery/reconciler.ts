@@ -148,7 +148,8 @@ export async function reconcileOnce(
   async function releaseEnded(saga: SagaRuntime, open: readonly SagaRef[]): Promise<void> {
     if (open.length === 0) return;
     const statuses = statusesToRelease(saga.definition, saga.options);
-    const ended = await saga.options.store.withStatus(open, statuses);
+    // Visibility lags, so it lists most sagas that have just ended as open.
+    const ended = await saga.options.store.untouchedWithStatus(open, statuses, untouchedSeconds);
     await pLimit(IN_FLIGHT).map(
       open.filter(({ id }) => ended.has(id)),
       async (workflow) => {
