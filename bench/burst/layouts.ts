@@ -1,4 +1,5 @@
 /** The stacks that take a burst. */
+import { processEnvironment } from '../../src/platform/config/config.ts';
 import { joinStack, startOurs } from '../systems/ours.ts';
 import type { Ours } from '../systems/ours.ts';
 import { TOKEN } from '../systems/system.ts';
@@ -6,7 +7,11 @@ import type { SystemContext } from '../systems/system.ts';
 
 export const OTHER_TOKEN = 'the-token-of-another-tenant';
 
-export const TENANTS = { API_KEYS: `demo:${TOKEN},other:${OTHER_TOKEN}` };
+/** Two tenants, and the step mode of the benchmark's own environment. */
+export const SALE_SETTINGS = {
+  API_KEYS: `demo:${TOKEN},other:${OTHER_TOKEN}`,
+  STEP_EXECUTION: processEnvironment()['STEP_EXECUTION'] ?? 'regular',
+};
 
 export interface BurstStack extends Ours {
   /** The processes that run a worker. */
@@ -27,12 +32,12 @@ async function startOneProcess(
   context: SystemContext,
   settings: Readonly<Record<string, string>>,
 ): Promise<BurstStack> {
-  const stack = await startOurs(context, { ...TENANTS, ...settings });
+  const stack = await startOurs(context, { ...SALE_SETTINGS, ...settings });
   return { ...stack, workerPids: stack.parts?.api ?? [] };
 }
 
 async function startTwoWorkers(context: SystemContext): Promise<BurstStack> {
-  const stack = await startOurs(context, { ...TENANTS, SPLIT_ROLES: 'on' });
+  const stack = await startOurs(context, { ...SALE_SETTINGS, SPLIT_ROLES: 'on' });
   const { pid } = await joinStack(context, stack, 'worker');
   return {
     ...stack,

@@ -6,6 +6,7 @@ import { placeAll } from '../burst/measure.ts';
 import { percentile, post } from '../load.ts';
 import type { OrderRequest, Target } from '../load.ts';
 import { say, signal } from '../session.ts';
+import { SALE_SETTINGS } from '../burst/layouts.ts';
 import { startOurs } from '../systems/ours.ts';
 import type { SystemContext } from '../systems/system.ts';
 import { anOrder, placeSome } from './sale.ts';
@@ -26,7 +27,7 @@ interface Timed {
 /** A fraud check returns 429 for one customer, who has placed 40 orders. */
 export async function limitedCustomer(context: SystemContext): Promise<void> {
   const url = await startShopService(context, ({ userId }) => userId === BOT);
-  const stack = await startOurs(context, { ORDER_CHECKS: `fraud=${url}/fraud` });
+  const stack = await startOurs(context, { ...SALE_SETTINGS, ORDER_CHECKS: `fraud=${url}/fraud` });
   await compareHealthyOrders(stack, () =>
     placeSteadily(stack, 40, () => ({ ...anOrder(BOT), waitSeconds: 0 })),
   );
@@ -35,7 +36,7 @@ export async function limitedCustomer(context: SystemContext): Promise<void> {
 /** Stripe returns `lock_timeout` for each confirm of five payments. */
 export async function lockedPayments(context: SystemContext): Promise<void> {
   const { stripe, env } = await startStripe(context);
-  const stack = await startOurs(context, env);
+  const stack = await startOurs(context, { ...SALE_SETTINGS, ...env });
   const locked = new Set<string>();
   const count = 5;
   await compareHealthyOrders(stack, async () => {
@@ -51,7 +52,7 @@ export async function lockedPayments(context: SystemContext): Promise<void> {
 /** Another program uses up part of Stripe's allowance, and does not yield. */
 export async function sharedAllowance(context: SystemContext): Promise<void> {
   const { stripe, env } = await startStripe(context);
-  const stack = await startOurs(context, env);
+  const stack = await startOurs(context, { ...SALE_SETTINGS, ...env });
   await placeSome(stack, WARM_UP_ORDERS);
   stripe.setRandomFaults({ seed: 1, rate: REJECTED_SHARE, kinds: ['rate-limit'] });
   say(`  ${summaryOf(await placeSteadily(stack, 120))}`);

@@ -1,5 +1,5 @@
 /** `npm run bench -- --limit`: orders against a service that limits calls. */
-import { TENANTS } from '../burst/layouts.ts';
+import { SALE_SETTINGS } from '../burst/layouts.ts';
 import { say, signal } from '../session.ts';
 import { joinStack, startOurs } from '../systems/ours.ts';
 import { startDbos, startRestate } from '../systems/peers.ts';
@@ -66,7 +66,7 @@ function ours(
 ): Scenario {
   return async (context) => {
     const service = await startService(context);
-    const stack = await startOurs(context, { ...TENANTS, ...service.env, ...settings });
+    const stack = await startOurs(context, { ...SALE_SETTINGS, ...service.env, ...settings });
     if (settings['SPLIT_ROLES'] === 'on') await joinStack(context, stack, 'worker');
     const { orderId } = await placeSome(stack, SAMPLE_SIZE);
     const before = await placeSome(stack, SAMPLE_SIZE);

@@ -48,8 +48,8 @@ describe('the eager start', () => {
     assert.deepEqual(await countEagerStarts('regular'), [16, 16, 18]);
   });
 
-  it('starts eagerly again right after a burst of local steps', async () => {
-    assert.deepEqual(await countEagerStarts('local'), [16, 17, 19]);
+  it('asks for an eager start of each order with local steps', async () => {
+    assert.deepEqual(await countEagerStarts('local'), [100, 101, 103]);
   });
 
   it('avoids the worker’s connection for a minute after a start has hung on it', async () => {
