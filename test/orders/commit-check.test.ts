@@ -39,6 +39,7 @@ interface Case {
   readonly payment?: Partial<StepRecord>;
   readonly start?: Partial<SagaStart>;
   readonly isFirstRun?: boolean;
+  readonly isFirstTask?: true;
   readonly saga?: string;
   readonly row?: 'lost' | 'cancelled';
   /** How the charge differs from an untouched one, or the status of a read that fails. Default: refunded in full. */
@@ -92,7 +93,12 @@ describe('the check before an order’s commit', () => {
       ...(step.name === 'payment' ? paid : { endedAt: ago(0) }),
     }));
     const context = { saga, tenant, id, workflowId, firstRunId: '' };
-    const write = { ...context, steps, start: { ...start, ...given.start } };
+    const write = {
+      ...context,
+      steps,
+      start: { ...start, ...given.start },
+      isFirstTask: given.isFirstTask,
+    };
 
     let isPostponed = false;
     try {
@@ -129,6 +135,11 @@ describe('the check before an order’s commit', () => {
       'a quick order': { payment: QUICK },
       'one recent call, after a long time in the queue': { payment: QUEUED },
       'local steps of a recent request': { payment: QUICK, start: local(4) },
+      'a recent local call of an old request, in its first workflow task': {
+        payment: QUEUED,
+        start: local(600),
+        isFirstTask: true,
+      },
       'an older order with one recent call, within its deadline': {
         payment: { startedAt: ago(10), endedAt: ago(1) },
         start: { isLevel5: false },
@@ -146,7 +157,11 @@ describe('the check before an order’s commit', () => {
         payment: QUEUED,
         start: { isLevel5: false },
       },
-      'quick local steps of an old request': { payment: QUICK, start: local(60) },
+      'an old local call in the first workflow task': { start: local(61), isFirstTask: true },
+      'quick local steps of an old request, after a lost workflow task': {
+        payment: QUICK,
+        start: local(60),
+      },
       'quick local steps of an older order, which lacks the time of its request': {
         payment: QUICK,
         start: { stepExecution: 'local', requestedAt: undefined },

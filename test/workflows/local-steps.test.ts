@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { mock } from 'node:test';
 import { ApplicationFailure, defaultPayloadConverter } from '@temporalio/common';
 import { isAddedActivity, isBuiltIn } from '../support/added-steps.ts';
-import { anInput } from '../support/orders.ts';
+import { anInput, memoOf } from '../support/orders.ts';
 import { DONE, endOf, eventsOf, SOLD_OUT, startOrderRuns } from '../support/order-runs.ts';
 import type { OrderHandle, OrderRuns } from '../support/order-runs.ts';
 import { replayAll } from '../support/replay.ts';
@@ -26,7 +27,10 @@ describe('local steps', () => {
   });
   after(() => runs.stop());
 
-  async function run(scenario: Parameters<OrderRuns['run']>[0], input = aLocalInput()) {
+  async function run(
+    scenario: Parameters<OrderRuns['run']>[0],
+    input: Parameters<OrderRuns['run']>[1] = aLocalInput(),
+  ) {
     const result = await runs.run(scenario, input);
     ended.push(result.handle);
     return result;
@@ -141,6 +145,75 @@ describe('local steps', () => {
     assert.deepEqual([countOf(seen, 'charge'), effectsHeld(seen)], [1, 0]);
   });
 
+  describe('of an order that is over five seconds old', () => {
+    const anOldInput = () => ({
+      ...aLocalInput(),
+      requestedAt: new Date(Date.now() - 6_000).toISOString(),
+    });
+    const atCharge =
+      (act: () => Promise<unknown>) =>
+      async ({ operation }: Call) => {
+        if (operation === 'charge') await act();
+      };
+    const rowOf = async ({ id }: { id: string }) => (await runs.world.store.read('demo', id))!;
+    const lookUps = () => mock.method(runs.client.workflowService, 'describeWorkflowExecution');
+    afterEach(() => mock.restoreAll());
+
+    it('ask Temporal once before the commit, and those of a quick order do not', async () => {
+      const { mock: asked } = lookUps();
+
+      const quick = await run(DONE, {
+        ...aLocalInput(),
+        requestedAt: new Date(Date.now() + 86_400_000).toISOString(),
+      });
+      assert.deepEqual([quick.ends, asked.callCount()], ['confirmed', 0]);
+      const old = await run(DONE, anOldInput());
+      assert.deepEqual([old.ends, asked.callCount()], ['confirmed', 1]);
+    });
+
+    it('are not committed after a termination', async () => {
+      const input = anOldInput();
+      const onCall = atCharge(() => runs.handleOf(input.workflowId).terminate());
+
+      await runs.start({ ...DONE, onCall }, input);
+
+      await until(async () => (await runs.world.store.read('demo', input.id))?.decision != null);
+      assert.partialDeepStrictEqual(await rowOf(input), {
+        decision: 'undo',
+        reason: 'order-cancelled',
+      });
+    });
+
+    it('are not committed while Temporal does not say whether the order was stopped', async () => {
+      const input = anOldInput();
+      const { mock: asked } = lookUps();
+      const decisions: unknown[] = [];
+      for (const call of [0, 1]) {
+        asked.mockImplementationOnce(async () => {
+          decisions.push((await runs.world.store.read('demo', input.id))?.decision ?? null);
+          throw new Error('no response');
+        }, call);
+      }
+
+      const { ends } = await run(DONE, input);
+
+      assert.deepEqual([decisions, ends], [[null, null], 'confirmed']);
+    });
+  });
+
+  it('show their input in the history', async () => {
+    const { handle, id } = await run(DONE);
+
+    const inputs = (await eventsOf(handle))
+      .flatMap((one) => one.markerRecordedEventAttributes?.details?.['input']?.payloads ?? [])
+      .map((payload) => defaultPayloadConverter.fromPayload<{ key: string }>(payload).key);
+
+    assert.deepEqual(
+      inputs.filter((key) => /:(pay|inv)$/.test(key)),
+      [`${id}:pay`, `${id}:inv`],
+    );
+  });
+
   it('wait for a pending payment, and resume', async () => {
     const instead = ({ operation, nth }: Call) =>
       operation === 'charge' && nth === 1 ? ('pending' as const) : undefined;
@@ -171,6 +244,7 @@ describe('local steps', () => {
       taskQueue: runs.taskQueue,
       workflowId: input.workflowId,
       args: [{ ...input, limits }],
+      memo: memoOf(input),
       workflowTaskTimeout: '1s',
     });
     ended.push(handle);

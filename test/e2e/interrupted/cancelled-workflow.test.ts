@@ -51,6 +51,41 @@ describe('guarantee: a cancelled workflow is either fully compensated or confirm
     assert.deepEqual(await held(stack, orderId), { money: 0, reservations: 0 });
   });
 
+  it('compensates an order with local steps that is stopped during a slow payment', async () => {
+    const api = await stack.startApi({ STEP_EXECUTION: 'local', STEP_TIMEOUT_MS: '60000' });
+    await stack.payment.faults([{ operation: 'charge', fault: 'hold' }]);
+    const handleOf = ({ json }: WireResponse) =>
+      stack.temporal.workflow.getHandle(String(json['sagaId']));
+    const stops = [
+      (order: WireResponse) => handleOf(order).terminate(),
+      (order: WireResponse) => handleOf(order).cancel(),
+      ({ json }: WireResponse) => stack.send(`/orders/${String(json['orderId'])}/cancel`),
+      () => Promise.resolve(),
+    ];
+    const orderIds = await Promise.all(
+      stops.map(async (stop) => {
+        const accepted = await stack.post(ORDER, { api, headers: { prefer: 'respond-async' } });
+        const orderId = String(accepted.json['orderId']);
+        await until(async () => (await stack.payment.calls(orderId)).length > 0);
+        const { startTime } = await handleOf(accepted).describe();
+        await until(() => Date.now() - startTime.getTime() > 5_000);
+        await stop(accepted);
+        return orderId;
+      }),
+    );
+
+    await stack.payment.release();
+
+    assert.deepEqual(await Promise.all(orderIds.map((id) => ended(stack, id))), [
+      'cancelled',
+      'cancelled',
+      'cancelled',
+      'confirmed',
+    ]);
+    for (const orderId of orderIds.slice(0, -1))
+      assert.deepEqual(await held(stack, orderId), { money: 0, reservations: 0 });
+  });
+
   it('finishes a compensation that is cancelled twice', async () => {
     await stack.payment.faults([{ operation: 'refund', fault: 'error-before' }]);
     const accepted = await stack.post(
