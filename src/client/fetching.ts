@@ -12,30 +12,36 @@ const CERTIFICATE_CODE =
 /** A chain of causes may be circular. */
 const MAX_CAUSES = 5;
 
-/** Where Node keeps the dispatcher of its `fetch`, which has the proxy of `NODE_USE_ENV_PROXY`. */
-const NODE_DISPATCHER = Symbol.for('undici.globalDispatcher.2');
-
 interface Dispatcher {
   readonly isMockActive?: boolean;
-  readonly dispatch: (options: object, handler: unknown) => boolean;
+  readonly dispatch: (options: object, handler: object) => boolean;
 }
 
 /** In Node, a timeout over HTTP/2 ends only its stream, so each retry would get the same dead connection. */
 export function fetchOverHttp1(url: string, init: RequestInit): Promise<Response> {
-  const shared = /^https:/i.test(url) ? nodeDispatcher() : undefined;
+  const shared = /^https:/i.test(url) ? nodeDispatcher(2) : undefined;
   // A MockAgent matches a body only if `fetch` calls it directly.
   if (shared === undefined || shared.isMockActive) return fetch(url, init);
   const dispatcher: Dispatcher = {
-    dispatch: (options, handler) => shared.dispatch({ ...options, allowH2: false }, handler),
+    dispatch: (options, handler) => {
+      // The global `fetch` may come from an older undici than the dispatcher.
+      const fitting = 'onRequestStart' in handler ? shared : (nodeDispatcher(1) ?? shared);
+      return fitting.dispatch({ ...options, allowH2: false }, handler);
+    },
   };
   return fetch(url, { ...init, dispatcher } as RequestInit);
 }
 
-/** Undefined in any other runtime. */
-function nodeDispatcher(): Dispatcher | undefined {
-  // Node creates the dispatcher when one of the classes of `fetch` is first read.
+/**
+ * The global dispatcher, which has the proxy of `NODE_USE_ENV_PROXY`. Undefined in any other runtime than Node.
+ *
+ * @param version that of the handlers which it takes.
+ */
+function nodeDispatcher(version: 1 | 2): Dispatcher | undefined {
+  // Node creates it when one of the classes of `fetch` is first read.
   Reflect.get(globalThis, 'Response');
-  return Reflect.get(globalThis, NODE_DISPATCHER) as Dispatcher | undefined;
+  const key = Symbol.for(`undici.globalDispatcher.${version}`);
+  return Reflect.get(globalThis, key) as Dispatcher | undefined;
 }
 
 /** Next.js 14 caches a response despite its `Cache-Control`. Older Cloudflare Workers reject the option against that. */

@@ -47,6 +47,15 @@ describe('the client, with its default fetch,', () => {
     assert.equal(await outputOf(`${withoutNode} await send();`), 'false');
   });
 
+  it('gives the handler of an older fetch to the dispatcher that takes it', async () => {
+    const code = `await import('undici');
+      globalThis[Symbol.for('undici.globalDispatcher.1')] = { dispatch: () => console.log('older') };
+      globalThis.fetch = async (_url, { dispatcher }) => new Response(dispatcher.dispatch({}, { onConnect() {} }));
+      await send();`;
+
+    assert.equal(await outputOf(code), 'older');
+  });
+
   it('lets a MockAgent match its body', async () => {
     const code = `import { MockAgent, setGlobalDispatcher } from 'undici';
       const agent = new MockAgent();
