@@ -7,6 +7,8 @@ import { tooManyOf } from './failures.js';
 
 const OUTCOMES = ['confirmed', 'cancelled', 'failed', 'rejected'];
 const HOUR_MS = 60 * 60_000;
+/** The page does not hear of a restock, so it soon lets the customer try again. */
+const SHORTAGE_MS = 5 * 60_000;
 
 function read(name) {
   try {
@@ -37,18 +39,20 @@ export const savedAttempt = () => read('attempt');
 export const savedOutcome = () => read('outcome');
 
 /** By SKU, a quantity that was out of stock. Only the customer changes the bag, so Pay waits until it has fewer. */
-export const savedTooMany = () => read('shortage')?.tooMany ?? {};
+export const savedTooMany = () =>
+  Object.fromEntries(recentShortages().map(({ sku, tooMany }) => [sku, tooMany]));
+
+const recentShortages = () =>
+  (read('shortages') ?? []).filter(({ endedAt }) => Date.now() - endedAt < SHORTAGE_MS);
 
 export function saveCart(cart, key = savedBag().key ?? crypto.randomUUID()) {
   write('bag', { key, cart });
   localStorage.removeItem('outcome');
 }
 
-/** Somebody else may use this browser later, and the stock may be back. */
-export function forgetOldResults() {
-  for (const name of ['outcome', 'shortage']) {
-    if (Date.now() - read(name)?.endedAt > HOUR_MS) localStorage.removeItem(name);
-  }
+/** Somebody else may use this browser later. */
+export function forgetOldOutcome() {
+  if (Date.now() - savedOutcome()?.endedAt > HOUR_MS) localStorage.removeItem('outcome');
 }
 
 export function beginAttempt({ bag, cart, total }, paymentMethod) {
@@ -70,9 +74,9 @@ function endAttempt({ cart }, result) {
 }
 
 function saveShortage(outcome) {
-  const tooMany = savedTooMany();
-  for (const sku of outcome.skus) tooMany[sku] = tooManyOf(outcome, sku);
-  write('shortage', { tooMany, endedAt: outcome.endedAt });
+  const { skus, endedAt } = outcome;
+  const shortages = skus.map((sku) => ({ sku, tooMany: tooManyOf(outcome, sku), endedAt }));
+  write('shortages', [...recentShortages(), ...shortages]);
 }
 
 /** Returns the server's result, or an `error` that says why there is none. Without a body, it sends a GET. */

@@ -2,7 +2,7 @@
 import {
   beginAttempt,
   finish,
-  forgetOldResults,
+  forgetOldOutcome,
   pause,
   saveCart,
   savedAttempt,
@@ -19,7 +19,7 @@ const { products, currency, maxQuantity, stripe } = await loadShop();
 const dollars = new Intl.NumberFormat('en-US', { style: 'currency', currency });
 const money = (cents) => dollars.format(cents / 100);
 
-forgetOldResults();
+forgetOldOutcome();
 // The demo's bank adds this to the order's returnUrl. Never look an order up by it: it may be another customer's.
 const hasReturned = new URLSearchParams(location.search).has('orderId');
 history.replaceState(null, '', '/');

@@ -306,7 +306,7 @@ describe('the storefront on the demo provider', function () {
       assert.deepEqual(await outcomes(), ['out-of-stock, charge 8800, refund 8800']);
     });
 
-    it('keeps a sold-out mark after the bag has changed and the page is reloaded, for an hour', async () => {
+    it('keeps a sold-out mark after the bag has changed and the page is reloaded, for five minutes', async () => {
       const { page, add, remove, pay, reads, button } = customer;
       await add(DRIPPER);
       await pay();
@@ -318,7 +318,7 @@ describe('the storefront on the demo provider', function () {
 
       await button('Pay $24.00').waitFor();
       assert.equal(await button(`: ${DRIPPER}`).textContent(), 'Sold out');
-      await page.clock.setFixedTime(Date.now() + 61 * 60_000);
+      await page.clock.setFixedTime(Date.now() + 6 * 60_000);
       await page.reload();
       await add(DRIPPER);
       await button('Pay $56.00').click({ trial: true });
