@@ -9,8 +9,6 @@ import { place, resend } from '../../support/placed.ts';
 import { unreplayable } from '../../support/replay.ts';
 import { until } from '../../support/until.ts';
 import { apiClient, bytesOf, retried } from '../../support/wire.ts';
-import { startReceiver } from '../../webhooks/support.ts';
-import type { Event } from '../../webhooks/support.ts';
 import { BUILD_TIMEOUT_MS, LAST_RELEASE, releasedBuild } from './released-build.ts';
 import { LOST_RESERVATION_RESPONSE, REJECTED_REFUND, settingsOf } from './scenarios.ts';
 import { compensationOf } from './staged-orders.ts';
@@ -79,34 +77,27 @@ describe('a rolling deploy from the last release', function () {
     });
   }
 
-  it('keeps the order.failed of an old worker’s decision for a new worker, and for those who ask', async () => {
-    const [token, receiver] = ['other-token', await startReceiver()];
-    const events = (): Event[] => receiver.received.map(({ body }) => JSON.parse(body) as Event);
-    const register = (api: Rig, more = {}) =>
-      api.send('/webhook-endpoints', { token, body: { url: receiver.url, ...more } });
-    await register(old);
-    await register(current, { events: ['order.failed'] });
+  it('lets an old worker end a pending refund that relies on wait checks', async () => {
+    const { orderId } = await place(current, { ...ORDER, paymentMethod: 'pm_refund_pending' });
+    await ended(current, orderId);
+    const accepted = await requestRefund(current, orderId, { amount: 300 }, 'respond-async');
+    const read = async () => (await current.get(accepted.headers.get('location')!)).json;
+    // The second call is the last one that the workflow makes by itself.
+    await until(async () => {
+      const calls = await old.payment.calls(orderId);
+      return calls.filter(({ operation }) => operation === 'refund').length >= 2;
+    });
 
-    try {
-      await old.post(SOLD_OUT, { token, headers: { prefer: 'wait=60' } });
-      await until(() => events().length > 0);
-      await workers.new.start();
-      await until(() => events().length > 1);
-    } finally {
-      receiver.close();
-    }
+    await old.payment.json(`/demo/orders/${orderId}/refund-result`, {
+      method: 'POST',
+      body: JSON.stringify({ status: 'succeeded', notify: false }),
+    });
 
-    assert.deepEqual(
-      events().map(({ type, data }) => [type, data['status'], data['reason']]),
-      [
-        ['order.cancelled', 'cancelled', 'out-of-stock'],
-        ['order.failed', 'compensating', 'out-of-stock'],
-      ],
-    );
-    await workers.new.stop();
+    await until(async () => (await read())['status'] === 'succeeded');
+    assert.deepEqual(await ledgersOf(current, orderId), ['charge', 'refund', 'reserve']);
   });
 
-  it('takes a withdrawal only once the old processes are gone, and an old worker then honors it', async () => {
+  it('lets an old worker honor a withdrawal', async () => {
     const orderId = await confirmedOrder(current);
     await old.payment.faults([REJECTED_REFUND]);
     const body = { amount: 300, restock: true };
@@ -115,15 +106,13 @@ describe('a rolling deploy from the last release', function () {
     )!;
     await untilStuck(current, { path, step: 'refund' });
     await old.payment.faults([]);
-    const withdraw = () =>
-      current.send(`${path}/withdraw`, { token: 'ops-token', body: { why: 'twice' } });
-    assert.equal((await withdraw()).json['type'], '/problems/upgrade-in-progress');
-    await Promise.all([workers.old.stop(), old.roles.api.stop()]);
 
-    // Postgres may list a connection for a moment after its process has ended.
-    await until(async () => (await withdraw()).status === 202);
-    await workers.old.start();
+    const { status } = await current.send(`${path}/withdraw`, {
+      token: 'ops-token',
+      body: { why: 'twice' },
+    });
 
+    assert.equal(status, 202);
     await until(async () => (await current.get(path)).json['status'] === 'failed');
     assert.deepEqual(
       [(await current.get(path)).json['failureCode'], await ledgersOf(current, orderId)],

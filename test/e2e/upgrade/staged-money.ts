@@ -25,7 +25,7 @@ export interface MoneyScenario {
   readonly name: string;
   /** The oldest format that can create it. Default 3. */
   readonly format?: number;
-  /** The newest such format. From format 4, a resolve has terms. From format 10, only a decision replaces a refund. */
+  /** The newest such format. Later ones count a resolve or a replacement in another way. */
   readonly lastFormat?: number;
   readonly body: object;
   /** Makes the order's compensation stuck. Without it, the order ends before the first phase. */
@@ -76,6 +76,11 @@ async function resolveStuckRefund(system: System, orderId: string, more = {}): P
   ]);
   const { json } = await requestRefund(system, orderId, { amount: 300 }, 'respond-async');
   await resolve(system, `/orders/${orderId}/refunds/${String(json['refundId'])}`, 'refund', more);
+}
+
+async function resolveBesidePending(system: System, orderId: string): Promise<void> {
+  await resolveStuckRefund(system, orderId);
+  await atProvider('refunds', { amount: 300, pendingReason: 'processing' })(system, orderId);
 }
 
 const PAID_OUTSIDE = { paidOutside: true };
@@ -183,13 +188,7 @@ const SCENARIOS: readonly MoneyScenario[] = [
     name: 'a resolved refund whose refund from the dashboard then fails',
     lastFormat: 3,
     body: ORDER,
-    beforeUpgrade: {
-      act: async (system, orderId) => {
-        await resolveStuckRefund(system, orderId);
-        await atProvider('refunds', { amount: 300, pendingReason: 'processing' })(system, orderId);
-      },
-      shows: { amountRefunded: 300, amountPending: 0 },
-    },
+    beforeUpgrade: { act: resolveBesidePending, shows: { amountRefunded: 300, amountPending: 0 } },
     afterUpgrade: {
       act: async (system, orderId) => {
         await atProvider('refund-result', { status: 'failed' })(system, orderId);
@@ -222,14 +221,9 @@ const SCENARIOS: readonly MoneyScenario[] = [
   {
     name: 'a resolve with terms, whose refund from the dashboard then fails',
     format: 4,
+    lastFormat: 9,
     body: ORDER,
-    beforeUpgrade: {
-      act: async (system, orderId) => {
-        await resolveStuckRefund(system, orderId);
-        await atProvider('refunds', { amount: 300, pendingReason: 'processing' })(system, orderId);
-      },
-      shows: { amountRefunded: 0, amountPending: 300 },
-    },
+    beforeUpgrade: { act: resolveBesidePending, shows: { amountRefunded: 0, amountPending: 300 } },
     afterUpgrade: {
       act: atProvider('refund-result', { status: 'failed' }),
       shows: { amountRefunded: 0, amountPending: 0 },
@@ -314,6 +308,17 @@ const SCENARIOS: readonly MoneyScenario[] = [
     afterUpgrade: {
       act: atProvider('refunds', {}),
       shows: { amountRefunded: ORDER.amount, amountsOwed: [], attention: [] },
+    },
+    units: 1,
+  },
+  {
+    name: 'a hold that waits for a pending refund from the dashboard',
+    format: 10,
+    body: ORDER,
+    beforeUpgrade: { act: resolveBesidePending, shows: { amountRefunded: 0, amountPending: 300 } },
+    afterUpgrade: {
+      act: atProvider('refund-result', { status: 'succeeded' }),
+      shows: { amountRefunded: 300, amountPending: 0 },
     },
     units: 1,
   },

@@ -7,6 +7,7 @@ import type { System } from './system.ts';
 
 /** A separate tenant, so that no other order has an event. */
 const token = 'other-token';
+const EVENTS = ['order.confirmed', 'order.cancelled'];
 
 export interface StagedWebhooks {
   /** Lets the receiver accept the events, and checks that they arrive with their ID, bytes and secret. */
@@ -21,7 +22,7 @@ export async function stageWebhooks(released: System): Promise<StagedWebhooks> {
   const { received } = receiver;
   const endpoint = await released.send('/webhook-endpoints', {
     token,
-    body: { url: receiver.url },
+    body: { url: receiver.url, events: EVENTS },
   });
   const orderIds: string[] = [];
   for (const body of [ORDER, SOLD_OUT]) {
@@ -46,7 +47,7 @@ export async function stageWebhooks(released: System): Promise<StagedWebhooks> {
       const accepted = received.slice(from);
       assert.deepEqual(bodiesById(accepted), rejected);
       const types = accepted.map((one) => verify(String(endpoint.json['secret']), one).type);
-      assert.deepEqual(new Set(types), new Set(['order.confirmed', 'order.cancelled']));
+      assert.deepEqual(new Set(types), new Set(EVENTS));
     },
   };
 }
