@@ -155,8 +155,13 @@ describe('local steps', () => {
       async ({ operation }: Call) => {
         if (operation === 'charge') await act();
       };
-    const rowOf = async ({ id }: { id: string }) => (await runs.world.store.read('demo', id))!;
-    const lookUps = () => mock.method(runs.client.workflowService, 'describeWorkflowExecution');
+    const rowOf = ({ id }: { id: string }) => runs.world.store.read('demo', id);
+    const decisionOf = async (input: { id: string }) => (await rowOf(input))?.decision ?? null;
+    const lookUps = () =>
+      mock.method(
+        runs.client.workflowService as { describeWorkflowExecution: (request: never) => unknown },
+        'describeWorkflowExecution',
+      );
     afterEach(() => mock.restoreAll());
 
     it('ask Temporal once before the commit, and those of a quick order do not', async () => {
@@ -177,7 +182,7 @@ describe('local steps', () => {
 
       await runs.start({ ...DONE, onCall }, input);
 
-      await until(async () => (await runs.world.store.read('demo', input.id))?.decision != null);
+      await until(async () => (await decisionOf(input)) !== null);
       assert.partialDeepStrictEqual(await rowOf(input), {
         decision: 'undo',
         reason: 'order-cancelled',
@@ -190,7 +195,7 @@ describe('local steps', () => {
       const decisions: unknown[] = [];
       for (const call of [0, 1]) {
         asked.mockImplementationOnce(async () => {
-          decisions.push((await runs.world.store.read('demo', input.id))?.decision ?? null);
+          decisions.push(await decisionOf(input));
           throw new Error('no response');
         }, call);
       }
