@@ -53,7 +53,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     tests: stack('takes only what is due'),
     edits: [
       {
-        file: 'src/api/orders/resolve-rules.ts',
+        file: 'src/api/money/resolve-rules.ts',
         find: '(isTold || amountDue === debt.amount)',
         replace: '(isTold || true)',
       },
@@ -65,7 +65,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     tests: stack('is replaced once'),
     edits: [
       {
-        file: 'src/api/orders/refund-rules.ts',
+        file: 'src/api/money/refund-rules.ts',
         find: 'if (notOwed !== undefined) return notOwed;',
         replace: '',
       },
@@ -77,7 +77,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     tests: stack('waits for a call in flight'),
     edits: [
       {
-        file: 'src/orders/mirror/held-resolves.ts',
+        file: 'src/money/operators/holds.ts',
         find: 'if (call.isInFlight) isDone',
         replace: 'if (false) isDone',
       },

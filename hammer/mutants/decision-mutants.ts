@@ -1,6 +1,6 @@
 import type { TestMutant, Tests } from './mutant.ts';
 
-const CHECK = 'src/orders/mirror/commit-check.ts';
+const CHECK = 'src/money/mirror/commit-check.ts';
 const START_OVER = 'src/saga/workflow/start-over.ts';
 
 const COMMIT: Tests = { files: ['test/orders/commit-check.test.ts'] };
@@ -14,7 +14,7 @@ export const DECISION_MUTANTS: readonly TestMutant[] = [
     tests: COMMIT,
     edits: [
       {
-        file: 'src/worker/checked-commit.ts',
+        file: 'src/money/activities/checked-commit.ts',
         find: 'saga !== orderSaga.workflow',
         replace: 'saga === orderSaga.workflow',
       },

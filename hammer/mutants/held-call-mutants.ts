@@ -2,7 +2,7 @@ import type { TestMutant, Tests } from './mutant.ts';
 
 const FACTS = 'src/domain/account/money-facts.ts';
 const DUES = 'src/domain/account/held-resolves.ts';
-const REVIEW = 'src/orders/mirror/held-resolves.ts';
+const REVIEW = 'src/money/operators/holds.ts';
 const CALLS = 'src/orders/store/held-calls.ts';
 
 const testsIn =
@@ -53,7 +53,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: guard('which stays so'),
     edits: [
       {
-        file: 'src/worker/guarded-calls.ts',
+        file: 'src/money/activities/guarded-calls.ts',
         find: 'if (isAttempt) await note(call);',
         replace: 'await note(call);',
       },
@@ -110,7 +110,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     mistake: 'a dashboard refund is always other money',
     tests: stack('sends neither of two refunds'),
     edits: [
-      { file: 'src/orders/mirror/money-events.ts', find: '!joinable.has(id) && ', replace: '' },
+      { file: 'src/money/mirror/money-events.ts', find: '!joinable.has(id) && ', replace: '' },
     ],
   },
 ];

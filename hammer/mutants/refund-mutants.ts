@@ -7,10 +7,10 @@ const stack = (grep: string): Tests => ({
   grep,
 });
 
-const RULES = 'src/api/orders/refund-rules.ts';
+const RULES = 'src/api/money/refund-rules.ts';
 const MONEY = 'src/domain/account/order-money.ts';
 const STORE = 'src/orders/store/refunds.ts';
-const UPDATES = 'src/orders/mirror/payment-updates.ts';
+const UPDATES = 'src/money/mirror/payment-updates.ts';
 const BINDING = 'src/orders/bind-refunds.ts';
 const FORWARD = 'src/saga/workflow/forward.ts';
 

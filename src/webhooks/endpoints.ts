@@ -4,7 +4,7 @@ import type pg from 'pg';
 import { inTransaction } from '../saga/postgres/index.ts';
 import { newSecret } from './signature.ts';
 
-/** Triggers write the events of a saga's own state, and `src/orders/mirror/money-events.ts` those of the provider's. */
+/** Triggers write the events of a saga's own state, and `src/money/mirror/money-events.ts` those of the provider's. */
 export const EVENT_TYPES = [
   'order.confirmed',
   'order.cancelled',

@@ -6,14 +6,14 @@ import type { FastifyBaseLogger } from 'fastify';
 import type { Orders } from '../orders/bind-orders.ts';
 import type { Refunds } from '../orders/bind-refunds.ts';
 import { healedOrders } from '../orders/metrics.ts';
-import type { CommitCheck } from '../orders/mirror/commit-check.ts';
+import type { CommitCheck } from '../money/mirror/commit-check.ts';
 import type { OverflowQueues } from '../pacing/overflow-queues.ts';
 import type { Config } from '../platform/config/config.ts';
 import { isDatabaseUnavailable } from '../platform/postgres/pool.ts';
 import { currentTracing } from '../platform/tracing/tracing.ts';
 import type { StepExecution } from '../saga/model/index.ts';
 import { sagaPlugin } from '../saga/worker/index.ts';
-import { beforeCommitOf } from './checked-commit.ts';
+import { beforeCommitOf } from '../money/activities/checked-commit.ts';
 import { refuseOutdatedCalls } from './outdated-calls.ts';
 import { measureAttempt } from './step-metrics.ts';
 

@@ -9,7 +9,7 @@ import type { ReadOrder } from '../activities/checks-and-steps.ts';
 import { createActivities } from '../activities/index.ts';
 import { bindOrders } from '../orders/bind-orders.ts';
 import { bindRefunds } from '../orders/bind-refunds.ts';
-import { bindMirror } from '../orders/mirror/bind-mirror.ts';
+import { bindMirror } from '../money/bind-money.ts';
 import { notedStepsOf } from '../orders/steps.ts';
 import { readOrderRequest } from '../orders/store/orders.ts';
 import { createOverflowQueues, isExpectedWarning } from '../pacing/overflow-queues.ts';
@@ -29,11 +29,11 @@ import { keepRegistering } from '../platform/temporal/search-attributes.ts';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.ts';
 import { createWebhookWorker } from '../webhooks/worker.ts';
 import { eagerClientOn } from './eager-start.ts';
-import { withGuardedCalls } from './guarded-calls.ts';
+import { withGuardedCalls } from '../money/activities/guarded-calls.ts';
 import { readDeploymentId, withKeyDigests } from './key-digests.ts';
 import { workerOptions } from './options.ts';
-import { withPartialCaptures } from './partial-captures.ts';
-import { withReadAfterRejection } from './rejected-compensation.ts';
+import { withPartialCaptures } from '../money/activities/partial-captures.ts';
+import { withReadAfterRejection } from '../money/activities/rejected-compensation.ts';
 import { startStepMetrics } from './step-metrics.ts';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
 import type { ReportedRefund } from '../../src/domain/payment-contract.ts';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
-import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import { createPaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
+import type { PaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
 import { withPayment } from '../../src/orders/store/order-rows.ts';
 import { refundKeyOf } from '../../src/orders/store/refund-rows.ts';
 import { createRefundStore } from '../../src/orders/store/refunds.ts';

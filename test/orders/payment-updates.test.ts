@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { documentOfRow } from '../../src/orders/documents.ts';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
-import type { PaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
-import { createPaymentUpdates } from '../../src/orders/mirror/payment-updates.ts';
-import type { PaymentUpdateDependencies } from '../../src/orders/mirror/payment-updates.ts';
+import { createPaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
+import type { PaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
+import { createPaymentUpdates } from '../../src/money/mirror/payment-updates.ts';
+import type { PaymentUpdateDependencies } from '../../src/money/mirror/payment-updates.ts';
 import { createRefundStore } from '../../src/orders/store/refunds.ts';
 import { startServer } from '../support/local-server.ts';
 import type { LocalServer } from '../support/local-server.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createPaymentMirror } from '../../src/orders/mirror/payment-mirror.ts';
+import { createPaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
 import { createLogger } from '../../src/platform/process/logger.ts';
 import { createEndpoints } from '../../src/webhooks/endpoints.ts';
 import { renderBody } from '../../src/webhooks/event-body.ts';

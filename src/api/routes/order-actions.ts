@@ -9,9 +9,9 @@ import {
 } from '../../workflows/order-saga.ts';
 import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { orderResponse } from '../openapi/responses.ts';
-import { liftForRetry } from '../orders/hold-rules.ts';
-import { compensationRequest, notStuck, resolvePayment } from '../orders/payment-resolves.ts';
-import { NO_MONEY, outsideRefused } from '../orders/resolve-rules.ts';
+import { liftForRetry } from '../money/hold-rules.ts';
+import { compensationRequest, notStuck, resolvePayment } from '../money/payment-resolves.ts';
+import { NO_MONEY, outsideRefused } from '../money/resolve-rules.ts';
 import { invalid } from '../problems.ts';
 import { AcceptedRequest, stateOf } from '../schemas/accepted-request.ts';
 import { closed, NoQuery, OrderParams } from '../schemas/common.ts';

@@ -13,7 +13,7 @@ import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { component } from '../openapi/components.ts';
 import { REFUND_LOCATION } from '../openapi/headers.ts';
 import { jsonResponse } from '../openapi/responses.ts';
-import { refundOf, whyNotRefundable } from '../orders/refund-rules.ts';
+import { refundOf, whyNotRefundable } from '../money/refund-rules.ts';
 import { invalid } from '../problems.ts';
 import { NoQuery, OrderParams } from '../schemas/common.ts';
 import { isShopId, requireDistinctSkus } from '../schemas/items.ts';

@@ -1,13 +1,13 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
 import { isLive, refundsToJoin } from '../../domain/account/index.ts';
 import type { OtherRefund } from '../../domain/account/index.ts';
-import { documentOfRow } from '../documents.ts';
-import type { OrderDocument, RefundDocument, TemporalUi } from '../documents.ts';
-import { documentOfReported, refundDocuments } from '../refund-documents.ts';
-import type { OrderRow } from '../store/order-rows.ts';
-import type { Announced, NewEvent } from '../store/payments.ts';
-import { toOwnRefund } from '../store/refund-rows.ts';
-import type { RefundRow } from '../store/refund-rows.ts';
+import { documentOfRow } from '../../orders/documents.ts';
+import type { OrderDocument, RefundDocument, TemporalUi } from '../../orders/documents.ts';
+import { documentOfReported, refundDocuments } from '../../orders/refund-documents.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { Announced, NewEvent } from '../../orders/store/payments.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
 
 interface Topic {
   readonly subject: string;

@@ -2,16 +2,16 @@
 import type { FastifyBaseLogger } from 'fastify';
 import { termsFor } from '../../domain/account/index.ts';
 import type { SettledRefund } from '../../domain/account/index.ts';
-import type { TemporalUi } from '../documents.ts';
-import { documentOfPart, refundDocuments } from '../refund-documents.ts';
-import { addMoneyAction } from '../store/money-actions.ts';
-import type { NewMoneyAction } from '../store/money-actions.ts';
-import type { OrderRow } from '../store/order-rows.ts';
-import type { MirrorState, NewEvent } from '../store/payments.ts';
-import type { RefundStore } from '../store/refunds.ts';
-import type { Resolver } from './held-resolves.ts';
-import { settledEvent } from './money-events.ts';
-import type { PaymentMirror } from './payment-mirror.ts';
+import type { TemporalUi } from '../../orders/documents.ts';
+import { documentOfPart, refundDocuments } from '../../orders/refund-documents.ts';
+import { addMoneyAction } from '../../orders/store/money-actions.ts';
+import type { NewMoneyAction } from '../../orders/store/money-actions.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { MirrorState, NewEvent } from '../../orders/store/payments.ts';
+import type { RefundStore } from '../../orders/store/refunds.ts';
+import type { Resolver } from './holds.ts';
+import { settledEvent } from '../mirror/money-events.ts';
+import type { PaymentMirror } from '../mirror/payment-mirror.ts';
 
 /** Gets the order under its lock. If it throws, nothing is stored. */
 type Check<Result> = (order: OrderRow) => Result;

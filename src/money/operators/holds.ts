@@ -16,16 +16,16 @@ import {
 import type { Debt, Due, Hold } from '../../domain/account/index.ts';
 import { succeedsInTime } from '../../saga/internal/temporal.ts';
 import { inTransaction } from '../../saga/postgres/index.ts';
-import type { Orders } from '../bind-orders.ts';
-import type { Refunds } from '../bind-refunds.ts';
-import { refundIdOfCall, stepOfCall } from '../store/held-calls.ts';
-import type { HeldCall, HeldCallStore, MoneyCall } from '../store/held-calls.ts';
-import { addMoneyAction } from '../store/money-actions.ts';
-import type { OrderRow } from '../store/order-rows.ts';
-import type { PaymentStore } from '../store/payments.ts';
-import { toOwnRefund, withdrawnResult } from '../store/refund-rows.ts';
-import type { RefundRow } from '../store/refund-rows.ts';
-import type { RefundStore } from '../store/refunds.ts';
+import type { Orders } from '../../orders/bind-orders.ts';
+import type { Refunds } from '../../orders/bind-refunds.ts';
+import { refundIdOfCall, stepOfCall } from '../../orders/store/held-calls.ts';
+import type { HeldCall, HeldCallStore, MoneyCall } from '../../orders/store/held-calls.ts';
+import { addMoneyAction } from '../../orders/store/money-actions.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { PaymentStore } from '../../orders/store/payments.ts';
+import { toOwnRefund, withdrawnResult } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import type { RefundStore } from '../../orders/store/refunds.ts';
 
 interface HeldResolveDependencies {
   readonly pool: pg.Pool;

@@ -10,15 +10,15 @@ import {
 } from '../../platform/downstream/charges.ts';
 import { isSettled } from '../../saga/model/index.ts';
 import type { SagaRef } from '../../saga/model/index.ts';
-import type { Orders } from '../bind-orders.ts';
-import type { Refunds } from '../bind-refunds.ts';
-import { readPayment } from '../read-payment.ts';
-import { isPaymentKnown, waitingStepOf } from '../steps.ts';
-import type { OrderRow } from '../store/order-rows.ts';
-import { toOwnRefund } from '../store/refund-rows.ts';
-import type { RefundRow } from '../store/refund-rows.ts';
-import type { RefundStore } from '../store/refunds.ts';
-import type { HeldResolves } from './held-resolves.ts';
+import type { Orders } from '../../orders/bind-orders.ts';
+import type { Refunds } from '../../orders/bind-refunds.ts';
+import { readPayment } from '../../orders/read-payment.ts';
+import { isPaymentKnown, waitingStepOf } from '../../orders/steps.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import type { RefundStore } from '../../orders/store/refunds.ts';
+import type { HeldResolves } from '../operators/holds.ts';
 import { reportFailedLater } from './payment-mirror.ts';
 import type { PaymentMirror } from './payment-mirror.ts';
 

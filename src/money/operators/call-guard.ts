@@ -12,13 +12,13 @@ import {
 } from '../../domain/account/index.ts';
 import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
 import { reasonOf } from '../../util/reason-of.ts';
-import { whyNotSent } from '../refund-documents.ts';
-import type { HeldCallStore, MoneyCall } from '../store/held-calls.ts';
-import type { OrderRow } from '../store/order-rows.ts';
-import type { MirrorState, PaymentStore } from '../store/payments.ts';
-import { moneyStepOf, toOwnRefund } from '../store/refund-rows.ts';
-import type { RefundRow } from '../store/refund-rows.ts';
-import type { PaymentUpdates } from './payment-updates.ts';
+import { whyNotSent } from '../../orders/refund-documents.ts';
+import type { HeldCallStore, MoneyCall } from '../../orders/store/held-calls.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { MirrorState, PaymentStore } from '../../orders/store/payments.ts';
+import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import type { PaymentUpdates } from '../mirror/payment-updates.ts';
 
 /** The request has just read the payment, so a first attempt within this time does not. */
 const FRESH_MS = 3_000;

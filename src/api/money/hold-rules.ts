@@ -3,7 +3,7 @@ import { termsFor, termsWith } from '../../domain/account/index.ts';
 import type { Hold } from '../../domain/account/index.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
-import type { LockedCall, Placement, Resolver } from '../../orders/mirror/held-resolves.ts';
+import type { LockedCall, Placement, Resolver } from '../../money/operators/holds.ts';
 import type { MoneyCall } from '../../orders/store/held-calls.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';

@@ -1,7 +1,7 @@
 import { ApplicationFailure } from '@temporalio/activity';
-import type { Activities } from '../activities/index.ts';
-import { partialCaptureIn } from '../domain/partial-capture.ts';
-import type { PaymentStore } from '../orders/store/payments.ts';
+import type { Activities } from '../../activities/index.ts';
+import { partialCaptureIn } from '../../domain/partial-capture.ts';
+import type { PaymentStore } from '../../orders/store/payments.ts';
 
 /** Stores a partial capture that a failed call reports, because the next error replaces that call's. */
 export function withPartialCaptures(

@@ -10,11 +10,11 @@ import {
 import type { PaymentView } from '../../domain/payment-contract.ts';
 import type { Service } from '../../platform/config/config.ts';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';
-import type { Orders } from '../bind-orders.ts';
-import { readPayment } from '../read-payment.ts';
-import type { OrderRow } from '../store/order-rows.ts';
-import type { MirrorState } from '../store/payments.ts';
-import { toOwnRefund } from '../store/refund-rows.ts';
+import type { Orders } from '../../orders/bind-orders.ts';
+import { readPayment } from '../../orders/read-payment.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import type { MirrorState } from '../../orders/store/payments.ts';
+import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { PaymentMirror } from './payment-mirror.ts';
 
 /** People do not refund or dispute a payment this soon, so a quick order needs no read. */

@@ -2,7 +2,7 @@
 import type { Static } from 'typebox';
 import { paymentStepOf, resolveOf } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
-import type { Resolver } from '../../orders/mirror/held-resolves.ts';
+import type { Resolver } from '../../money/operators/holds.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import type { SagaRow } from '../../saga/postgres/index.ts';

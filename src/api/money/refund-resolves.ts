@@ -1,7 +1,7 @@
 /** What a resolve of a refund does. */
 import { resolveOf } from '../../domain/account/index.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
-import type { Resolver } from '../../orders/mirror/held-resolves.ts';
+import type { Resolver } from '../../money/operators/holds.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { moneyStepOf } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';

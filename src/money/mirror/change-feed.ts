@@ -5,7 +5,7 @@ import type { Service } from '../../platform/config/config.ts';
 import { readChanges } from '../../platform/downstream/charges.ts';
 import type { Leases } from '../../saga/internal/index.ts';
 import { keepDoing } from '../../util/keep-doing.ts';
-import type { DueRead, PaymentStore } from '../store/payments.ts';
+import type { DueRead, PaymentStore } from '../../orders/store/payments.ts';
 import type { PaymentUpdates } from './payment-updates.ts';
 
 /** The service answers from its own database, and limits how often it asks its provider. */
