@@ -20,7 +20,7 @@ import type { PaymentMirror } from './mirror/payment-mirror.ts';
 import { createPaymentUpdates } from './mirror/payment-updates.ts';
 import type { PaymentUpdates } from './mirror/payment-updates.ts';
 
-interface MirrorDependencies {
+interface MoneyDependencies {
   readonly config: Config;
   readonly logger: FastifyBaseLogger;
   readonly pool: pg.Pool;
@@ -29,7 +29,7 @@ interface MirrorDependencies {
   readonly refunds: Refunds;
 }
 
-export interface BoundMirror {
+export interface BoundMoney {
   readonly mirror: PaymentMirror;
   readonly updates: PaymentUpdates;
   readonly holds: HeldResolves;
@@ -41,8 +41,8 @@ export interface BoundMirror {
   readonly follow: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Connects the payment mirror to a process's pool and sagas. */
-export function bindMirror(dependencies: MirrorDependencies): BoundMirror {
+/** Connects the payment mirror, the holds and the guards to a process's pool and sagas. */
+export function bindMoney(dependencies: MoneyDependencies): BoundMoney {
   const { config, logger, pool, namespace, orders, refunds } = dependencies;
   const { payment, temporalUiUrl, reconcileIntervalSeconds } = config;
   const hasChanges = config.payments.capabilities.includes('changes');

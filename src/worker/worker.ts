@@ -9,7 +9,7 @@ import type { ReadOrder } from '../activities/checks-and-steps.ts';
 import { createActivities } from '../activities/index.ts';
 import { bindOrders } from '../orders/bind-orders.ts';
 import { bindRefunds } from '../orders/bind-refunds.ts';
-import { bindMirror } from '../money/bind-money.ts';
+import { bindMoney } from '../money/bind-money.ts';
 import { notedStepsOf } from '../orders/steps.ts';
 import { readOrderRequest } from '../orders/store/orders.ts';
 import { createOverflowQueues, isExpectedWarning } from '../pacing/overflow-queues.ts';
@@ -97,7 +97,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const webhooks = createWebhookWorker(config, logger, pool, client);
   const orders = bindOrders(config, logger, pool, client);
   const refunds = bindRefunds(config, logger, pool, client);
-  const payments = bindMirror({ config, logger, pool, namespace, orders, refunds });
+  const payments = bindMoney({ config, logger, pool, namespace, orders, refunds });
   /** One per task queue. Empty until Temporal is reached, and a stop may come before that. */
   let workers: readonly Worker[] = [];
   let eagerClient: OrderWorker['eagerClient'] | undefined;

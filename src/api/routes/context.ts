@@ -3,7 +3,7 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import { bindOrders } from '../../orders/bind-orders.ts';
 import { bindRefunds } from '../../orders/bind-refunds.ts';
-import { bindMirror } from '../../money/bind-money.ts';
+import { bindMoney } from '../../money/bind-money.ts';
 import { createOrderReader } from '../../orders/store/orders.ts';
 import { createRefundStore } from '../../orders/store/refunds.ts';
 import { createClientStore } from '../../platform/tokens/client-store.ts';
@@ -46,7 +46,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
   const refunds = bindRefunds(config, logger, pool, client);
   const refundStore = createRefundStore(pool);
   const documents = { namespace, temporalUiUrl };
-  const { mirror, updates, holds, decisions } = bindMirror({
+  const { mirror, updates, holds, decisions } = bindMoney({
     config,
     logger,
     pool,

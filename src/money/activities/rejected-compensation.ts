@@ -1,7 +1,7 @@
 import { ApplicationFailure } from '@temporalio/activity';
 import type { Activities } from '../../activities/index.ts';
 import { FAILURES } from '../../domain/failures.ts';
-import type { BoundMirror } from '../bind-money.ts';
+import type { BoundMoney } from '../bind-money.ts';
 import { within } from '../../util/within.ts';
 
 /** The share of an attempt's remaining time that the read may take. The rejection must still be reported in time. */
@@ -13,7 +13,7 @@ const READ_SHARE = 0.5;
  */
 export function withReadAfterRejection(
   activities: Activities,
-  { mirror, updates }: BoundMirror,
+  { mirror, updates }: BoundMoney,
 ): Activities {
   async function read(orderId: string): Promise<void> {
     const stored = await mirror.store.read(orderId);
