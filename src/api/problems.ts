@@ -122,12 +122,6 @@ export const API_PROBLEMS = problemTypes({
     title: 'The order has nothing to acknowledge',
     detail: 'Only an order whose attention has overpaid takes an acknowledgement.',
   },
-  'upgrade-in-progress': {
-    status: 409,
-    title: 'An older API or worker is still running',
-    detail:
-      'Nothing was stored, because that process would misread it and ask for the money. Try again once the deploy has replaced it.',
-  },
   'signature-invalid': {
     status: 400,
     title: 'The Stripe-Signature header is missing, wrong or too old',

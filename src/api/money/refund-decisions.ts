@@ -5,20 +5,11 @@ import type { RefundDocument } from '../../orders/documents.ts';
 import type { NewMoneyAction } from '../../orders/store/money-actions.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import { connectedOlderProcesses } from '../../platform/postgres/older-processes.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
 import type { RouteContext } from '../routes/context.ts';
 import { heldProblem, isOwn, recallHistories, requireTakeover } from './hold-rules.ts';
 import type { CallRequest } from './hold-rules.ts';
 import { rowOf } from './refund-resolves.ts';
-
-/** @throws Problem while a process is connected that would misread what is about to be stored. */
-export async function requireNoOlderProcess({ pool }: RouteContext): Promise<void> {
-  const older = await connectedOlderProcesses(pool);
-  if (older === undefined) return;
-  const type = API_PROBLEMS['upgrade-in-progress'];
-  throw new Problem(type, { detail: `${type.detail} Connected: ${older}.` });
-}
 
 const refused = ({ id: orderId }: OrderRow, detail: string): Problem =>
   new Problem(API_PROBLEMS['refund-not-owed'], {
@@ -39,7 +30,6 @@ export async function withdrawRefund(
   readRefund: () => Promise<RefundDocument>,
 ): Promise<RefundDocument> {
   const { order, by } = request;
-  await requireNoOlderProcess(context);
   await context.payments.tryRead(order);
   const { status, debt } = await readRefund();
   if (status === 'pending' && debt) await withdrawCall(context, request);

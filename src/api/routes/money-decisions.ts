@@ -64,12 +64,7 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
             RefundResponse,
           ),
         },
-        problems: [
-          ...ACTION_PROBLEMS,
-          'refund-not-stuck',
-          'refund-not-owed',
-          'upgrade-in-progress',
-        ],
+        problems: [...ACTION_PROBLEMS, 'refund-not-stuck', 'refund-not-owed'],
       },
       preValidation: rejectCardData(),
     },

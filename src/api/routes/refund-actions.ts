@@ -10,7 +10,6 @@ import { refundSaga } from '../../workflows/refund-saga.ts';
 import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { liftForRetry } from '../money/hold-rules.ts';
-import { requireNoOlderProcess } from '../money/refund-decisions.ts';
 import { notStuck, refundRequest, resolveRefund, rowOf } from '../money/refund-resolves.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
 import { closed, NoQuery, optional } from '../schemas/common.ts';
@@ -146,7 +145,7 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
         ...ACTIONS.resolve,
         ...schema,
         body: ResolveBody,
-        problems: [...problems, 'paid-outside-refused', 'upgrade-in-progress'],
+        problems: [...problems, 'paid-outside-refused'],
       },
       preValidation: rejectCardData(),
     },
@@ -161,7 +160,6 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
       } = request.body;
       requireCheckedAmount(request);
       requireDashboardRefunds(order, inAdditionTo);
-      if (inAdditionTo.length > 0) await requireNoOlderProcess(context);
       const read = (): ReturnType<typeof readRefund> => readRefund(context, request);
       const by = resolverOf(authentication.operatorOf(request), request.body);
       const asked = refundRequest(order, await read(), by, liftHold);

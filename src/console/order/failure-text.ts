@@ -20,8 +20,6 @@ const TEXTS: Readonly<Record<string, string>> = {
   'retry-refused':
     'Nothing was sent, because other money has gone back since. Check the amounts again.',
   'order-not-overpaid': NOT_OVERPAID,
-  'upgrade-in-progress':
-    'Nothing was changed, because the system is being upgraded. Try again once that has ended.',
   'order-not-refundable': 'This order has no money to refund.',
   'order-disputed': 'The payment is disputed, so it cannot be refunded. Do not pay by other means.',
   'refund-exceeds-charge': 'Nothing was refunded, because the amount is more than remains.',

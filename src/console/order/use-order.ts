@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks';
-import { OrderSagaError } from '../../client/errors.ts';
 import { orderPath } from '../../client/paths.ts';
 import type { CallOptions } from '../../client/types.ts';
 import type { Movement } from '../../domain/account/index.ts';
@@ -32,12 +31,6 @@ const isBusy = ({ order, refunds, deliveries }: OrderDetails): boolean =>
   refunds.some(({ status }) => status === 'pending') ||
   deliveries.some(({ status, nextAttemptAt }) => status === 'pending' && nextAttemptAt === null);
 
-/** During a deploy, an older API may get the request. The order's own read reports an order that does not exist. */
-function noneIfNotFound(error: unknown): Pick<OrderDetails, 'movements'> {
-  if (error instanceof OrderSagaError && error.status === 404) return { movements: [] };
-  throw error;
-}
-
 /** Keeps an order current. Its event stream ends when the order does, so refunds and deliveries are polled. */
 export function useOrder(orderId: string, token: string): FollowedOrder {
   const shop = shopOf(token);
@@ -49,9 +42,7 @@ export function useOrder(orderId: string, token: string): FollowedOrder {
       shop.orders.get(orderId, options),
       shop.refunds.list(orderId, options),
       shop.request<Pick<OrderDetails, 'deliveries'>>(`${orderPath(orderId)}/deliveries`, options),
-      shop
-        .request<Pick<OrderDetails, 'movements'>>(`${orderPath(orderId)}/movements`, options)
-        .catch(noneIfNotFound),
+      shop.request<Pick<OrderDetails, 'movements'>>(`${orderPath(orderId)}/movements`, options),
     ]);
     return { order, refunds, deliveries, movements, readAt };
   }
