@@ -4,17 +4,12 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDemo } from '../platform/downstream/charges.ts';
-import { callService } from '../platform/downstream/client.ts';
-import type { Service } from '../platform/downstream/service.ts';
-import { commandPool } from '../platform/postgres/pool.ts';
+import { isTrial } from '../platform/downstream/charges.ts';
 import { LIVE_DATA_ADVICE, mayHaveLiveData } from '../services/payment/live-data.ts';
 import type { LaunchPlan } from './bundled-services.ts';
 import type { StackSettings } from './environment.ts';
 import { exists } from './exists.ts';
-
-/** The adapter asks its provider before it responds. */
-const PROVIDER_TIMEOUT_MS = 10_000;
+import { withPool } from './postgres/with-pool.ts';
 
 const markOf = (dataDir: string): string => join(dataDir, 'real-payments');
 
@@ -38,9 +33,7 @@ export async function withoutRefusingDemo(
   say: (line: string) => void,
 ): Promise<LaunchPlan['services']> {
   if (config.payments.provider !== undefined || !services.includes('payment')) return services;
-  // Generous, because the machine is busy starting everything else.
-  const pool = commandPool('start', paymentDatabaseUrl, { connectTimeoutMs: 30_000 });
-  if (!(await mayHaveLiveData(pool).finally(() => pool.end()))) return services;
+  if (!(await withPool(paymentDatabaseUrl, mayHaveLiveData))) return services;
   if (env['PAYMENT_URL'] === undefined) throw refusal('The payment database');
   say(
     'The bundled payment service is not started: PAYMENT_URL is set, and its database may have real payments.',
@@ -54,13 +47,6 @@ export async function markIfReal({ config, dataDir, env }: StackSettings): Promi
   const isReal =
     env['PAYMENT_URL'] === undefined
       ? config.payments.isLive
-      : !(await saysItIsTrial(config.payment).catch(() => false));
+      : !(await isTrial(config.payment).catch(() => false));
   if (isReal) await writeFile(markOf(dataDir), '');
-}
-
-async function saysItIsTrial(payment: Service): Promise<boolean> {
-  if (await isDemo(payment)) return true;
-  const call = { method: 'GET', path: '/provider' } as const;
-  const { body } = await callService(payment, call, AbortSignal.timeout(PROVIDER_TIMEOUT_MS));
-  return body?.['livemode'] === false;
 }

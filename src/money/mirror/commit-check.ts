@@ -9,6 +9,7 @@ import {
 } from '../../domain/account/index.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
 import type { Service } from '../../platform/config/config.ts';
+import { nowAfter } from '../../saga/internal/index.ts';
 import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import { readPayment } from '../../orders/read-payment.ts';
@@ -122,9 +123,7 @@ function timesOfPayment(commit: Commit, { stepNotes }: OrderRow): readonly (stri
 /** Whether a step's attempts count on if its deadline starts over. Otherwise they count from 1 again. */
 const countsAllAttempts = ({ start }: Commit): boolean => start.isLevel5 === true;
 
-/** The steps' own times make up for a worker whose clock is behind. */
 function isRecent({ steps, isFirstRun }: Commit, times: readonly (string | undefined)[]): boolean {
-  const ends = steps.flatMap(({ endedAt }) => (endedAt ? Date.parse(endedAt) : []));
-  const nowMs = Math.max(Date.now(), ...ends);
+  const nowMs = nowAfter(steps);
   return isFirstRun && times.every((at) => at !== undefined && nowMs - Date.parse(at) < QUICK_MS);
 }

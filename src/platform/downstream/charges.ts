@@ -182,6 +182,10 @@ export async function orderIdOfObject(
 export const isDemo = async (payment: Service): Promise<boolean> =>
   (await get(payment, '/demo'))?.['demo'] === true;
 
+/** Whether it says that it moves no money: as the demo, or in its provider's test mode. @throws Error */
+export const isTrial = async (payment: Service): Promise<boolean> =>
+  (await isDemo(payment)) || (await get(payment, '/provider'))?.['livemode'] === false;
+
 /** @param trustsPlain404 whether a 404 without a problem document of the service also means that there is nothing. */
 async function get(
   payment: Service,

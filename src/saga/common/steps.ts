@@ -20,6 +20,10 @@ export function pendingSteps(
   }));
 }
 
+/** The time in ms since the epoch. The steps' own times make up for a worker whose clock is behind. */
+export const nowAfter = (steps: readonly StepRecord[]): number =>
+  Math.max(Date.now(), ...steps.flatMap(({ endedAt }) => (endedAt ? Date.parse(endedAt) : [])));
+
 /**
  * The steps as far as the outcome alone tells them. A forward-only saga is confirmed whether a service or an operator
  * has settled a step, so those are `unknown`. If an operator has resolved a compensation, any of them may be the one.

@@ -5,7 +5,7 @@
 export { digestOf, workflowIdFor } from '../client/start/key.ts';
 export { readPreference } from '../client/start/prefer.ts';
 export { createWaiting } from '../client/start/waiting.ts';
-export { OUTDATED_RUN, WORKFLOW_NOTE } from '../common/index.ts';
+export { nowAfter, OUTDATED_RUN, WORKFLOW_NOTE } from '../common/index.ts';
 export type { Overflow, SagaInstance } from '../common/index.ts';
 export { IS_LIVE } from '../postgres/calls.ts';
 export type { Leases } from '../postgres/leases.ts';
