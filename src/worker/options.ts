@@ -24,7 +24,19 @@ const BACKSTOP_SECONDS = 240;
  * A saturated worker must finish all tasks that it holds within their timeout, or it only repeats them. A task that
  * replays its workflow takes about 30 ms. A local step holds its task during the call, and has a longer timeout.
  */
-const WORKFLOW_TASK_SLOTS = { regular: 40, local: 200 } satisfies Record<StepExecution, number>;
+export const WORKFLOW_TASK_SLOTS = { regular: 40, local: 200 } satisfies Record<
+  StepExecution,
+  number
+>;
+
+/**
+ * Each poll fetches one task per round trip, and Temporal may be far away. Most polls serve the cached orders, which so
+ * get most of a busy worker's slots. Three fetch new orders, or ten if most orders need only their first task.
+ */
+const WORKFLOW_TASK_POLLS = {
+  regular: { maxConcurrentWorkflowTaskPolls: 20, nonStickyToStickyPollRatio: 0.15 },
+  local: { maxConcurrentWorkflowTaskPolls: 30, nonStickyToStickyPollRatio: 0.35 },
+} satisfies Record<StepExecution, Partial<WorkerOptions>>;
 
 const TUNING = {
   // A cached workflow takes about 300 kB. An open order that is not cached is replayed for each of its tasks.
@@ -32,11 +44,7 @@ const TUNING = {
   // A hanging service holds each slot for the whole step timeout.
   maxConcurrentActivityTaskExecutions: 300,
   maxConcurrentLocalActivityExecutions: 200,
-  // Each poll fetches one task per round trip, and Temporal may be far away.
-  maxConcurrentWorkflowTaskPolls: 20,
   maxConcurrentActivityTaskPolls: 10,
-  // Three polls fetch new orders. The others serve the cached ones, which so get most of a busy worker's slots.
-  nonStickyToStickyPollRatio: 0.15,
   // A second thread costs 40 MB. Run more workers instead.
   workflowThreadPoolSize: 1,
 } satisfies Partial<WorkerOptions>;
@@ -105,6 +113,7 @@ export async function workerOptions(
     plugins: [sagas],
     ...TUNING,
     maxConcurrentWorkflowTaskExecutions: WORKFLOW_TASK_SLOTS[config.stepExecution],
+    ...WORKFLOW_TASK_POLLS[config.stepExecution],
     ...ISOLATE_TIMEOUT,
   };
   // The other workers need the plugin's interceptors, but not its background work.

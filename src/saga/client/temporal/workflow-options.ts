@@ -12,8 +12,12 @@ import type { SagaOptions } from '../options.ts';
 import { digestOf } from '../start/key.ts';
 import type { WorkflowStart } from './runs.ts';
 
-/** Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again. */
-const LOCAL_TASK_TIMEOUT = '15s';
+/**
+ * Local steps run inside one workflow task. If it times out on a busy worker, its calls are all made again, and that work
+ * makes the next tasks time out too. So the timeout must outlast all the tasks that a slow worker holds. It is no longer
+ * than that, because a saga also waits for it if its task is lost, as with a dead worker or an overloaded Temporal.
+ */
+const LOCAL_TASK_TIMEOUT = '30s';
 
 /** The fairness key is a digest, because Temporal allows it 64 bytes and no codec encrypts it. */
 const priorityOf = (tenant: string, followsEarlierWork: boolean): Priority => ({
