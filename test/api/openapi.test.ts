@@ -342,16 +342,6 @@ describe('/openapi.json', () => {
       );
       return { url, inAdditionTo: [whole.id] };
     }
-    async function besideOlderProcess(act: () => Promise<ApiResponse>): Promise<ApiResponse> {
-      const older = await api.database.pool.connect();
-      await older.query(`set application_name = 'order-saga worker 0.8.0'`);
-      try {
-        return await act();
-      } finally {
-        await older.query('reset application_name');
-        older.release();
-      }
-    }
     /** Sends a request to an API with other payment settings. */
     const withSettings = async (
       env: Record<string, string>,
@@ -520,7 +510,6 @@ describe('/openapi.json', () => {
           );
           return send('withdrawRefund', { url: `${headers['location']!}/refunds/${id}/withdraw` });
         },
-        'upgrade-in-progress': () => besideOlderProcess(() => send('withdrawRefund')),
       },
       decideRefund: {
         'card-data-refused': () => sendBody('decideRefund', { why: '4242 4242 4242 4242' }),
@@ -532,13 +521,6 @@ describe('/openapi.json', () => {
       },
       resolveRefund: {
         ...refundProblems('resolveRefund'),
-        'upgrade-in-progress': async () => {
-          const { url, inAdditionTo } = await besideFullRefund();
-          const body = { why: 'test', inAdditionTo };
-          return besideOlderProcess(() =>
-            api.post({ url: `${url}/resolve`, token: 'token-ops', body }),
-          );
-        },
         'paid-outside-refused': () =>
           sendBody('resolveRefund', { step: 'restock', why: 'test', paidOutside: true }),
       },

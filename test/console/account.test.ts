@@ -449,17 +449,6 @@ describe('an order’s account in the console', () => {
       });
     }
 
-    it('is shown without amounts if an older API gets the request for the movements', async () => {
-      await place();
-      await tab.page.route('**/movements', (route) =>
-        route.continue({ url: `${route.request().url()}-unknown` }),
-      );
-      await open();
-
-      await sees(entries(), 'Order confirmed');
-      assert.deepEqual(await amounts(), []);
-    });
-
     it('keeps a refund and its failure after a payment outside', async () => {
       await place();
       const refundId = await refund({ amount: 1000 });

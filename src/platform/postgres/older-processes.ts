@@ -2,14 +2,14 @@
 import type { Queryable } from '../../util/queryable.ts';
 import { VERSION } from '../process/version.ts';
 
-/** A process of a lower level shows a withdrawn refund as owed, and drops what a hold says besides its resolve. */
+/**
+ * A process of a lower level shows a withdrawn refund as owed, and can send a refund that an operator is paying. The
+ * last release also reads the level in these names, and refuses withdrawals beside a lower one.
+ */
 const LEVEL = 6;
 
-/**
- * A process without a version in its name does not see holds, so it can send a refund that an operator is paying.
- * Such an API may keep only its connection "outcomes" while it is idle.
- */
-const UNVERSIONED_NAME = '^order-saga (?:api|worker|outcomes)(?: level [0-9]+)?$';
+/** An idle API without a version in its name may keep only its connection "outcomes". */
+const PROCESS_NAME = '^order-saga (?:api|worker|outcomes)(?: |$)';
 
 /** The `application_name` of an API's or a worker's connections. */
 export const connectionName = (process: 'api' | 'worker'): string =>
@@ -22,35 +22,24 @@ interface Connections {
   readonly count: number;
 }
 
-/** @returns the connections of APIs and workers below this build's level, in words. Undefined if there is none. */
-export async function connectedOlderProcesses(db: Queryable): Promise<string | undefined> {
-  const levelOf = (name: string): number => Number(/ level (\d+)$/.exec(name)?.[1] ?? 0);
-  const older = (await connectionsLike(db, '^order-saga (?:api|worker)(?: |$)')).filter(
-    ({ name }) => levelOf(name) < LEVEL,
-  );
-  return older.length > 0 ? older.map(inWords).join(', ') : undefined;
-}
-
-/** @throws Error that names the connections, if a process that must not run beside this build has any. */
+/** @throws Error that names the connections, if an API or a worker below this build's level has any. */
 export async function requireNoUnsafeProcess(db: Queryable): Promise<void> {
-  const rows = await connectionsLike(db, UNVERSIONED_NAME);
-  if (rows.length === 0) return;
+  const { rows } = await db.query<Connections>(
+    `select application_name as name, host(client_addr) as address, count(*)::integer as count
+     from pg_stat_activity where datname = current_database() and application_name ~ $1
+     group by name, address order by name, address`,
+    [PROCESS_NAME],
+  );
+  const older = rows.filter(({ name }) => levelOf(name) < LEVEL);
+  if (older.length === 0) return;
   throw new Error(
-    `Nothing was migrated, because an API or worker that is too old to run beside this release is connected: ${rows.map(inWords).join(', ')}. ` +
+    `Nothing was migrated, because an API or worker that is too old to run beside this release is connected: ${older.map(inWords).join(', ')}. ` +
       'Stop the APIs, let the workers finish their orders, stop the workers, and try again. ' +
       'If none is left, a pooler may have kept its name: restart the pooler.',
   );
 }
 
-async function connectionsLike(db: Queryable, pattern: string): Promise<readonly Connections[]> {
-  const { rows } = await db.query<Connections>(
-    `select application_name as name, host(client_addr) as address, count(*)::integer as count
-     from pg_stat_activity where datname = current_database() and application_name ~ $1
-     group by name, address order by name, address`,
-    [pattern],
-  );
-  return rows;
-}
+const levelOf = (name: string): number => Number(/ level (\d+)$/.exec(name)?.[1] ?? 0);
 
 function inWords({ name, address, count }: Connections): string {
   const from = address === null ? '' : ` from ${address}`;

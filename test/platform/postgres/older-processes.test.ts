@@ -63,7 +63,15 @@ describe('order-saga migrate, beside older processes,', () => {
     });
   }
 
-  for (const name of ['api', 'worker', 'outcomes', 'api level 3', 'worker level 5']) {
+  for (const name of [
+    'api',
+    'worker',
+    'outcomes',
+    'api level 3',
+    'worker level 5',
+    'api 0.8.0',
+    'worker 0.8.0',
+  ]) {
     it(`changes nothing while "order-saga ${name}" is connected, and names it`, async () => {
       await goBackTo(BEFORE_RAISE - 1, 2);
       await connect(`order-saga ${name}`);
@@ -116,7 +124,12 @@ describe('order-saga migrate, beside older processes,', () => {
     const other = await createDatabase('orders');
     cleanUps.push(other.drop);
     await connect('order-saga worker', other.url);
-    const names = ['order-saga api 0.8.0', 'order-saga payment', 'my order-saga api'];
+    const names = [
+      'order-saga api 0.9.0 level 6',
+      'order-saga worker 0.9.0 level 6',
+      'order-saga payment',
+      'my order-saga api',
+    ];
     for (const name of [connectionName('api'), connectionName('worker'), ...names])
       await connect(name);
     cleanUps.push(listenForOutcomes(database.url, assert.ifError).close);
