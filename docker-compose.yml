@@ -86,6 +86,7 @@ x-order-env: &order-env
   # All four for the bundled service, and none for your own PAYMENT_URL: "none" overrides the rest of the list.
   PAYMENT_CAPABILITIES: ${PAYMENT_CAPABILITIES:-${PAYMENT_URL:+none,}pending,capture,refunds,changes}
   INVENTORY_CAPABILITIES: ${INVENTORY_CAPABILITIES:-${INVENTORY_URL:+none,}returns}
+  # Passed on so that a value stops the start, and is not ignored.
   PAYMENT_EXTRA_CAPABILITIES: ${PAYMENT_EXTRA_CAPABILITIES:-}
   ORDER_CHECKS: ${ORDER_CHECKS:-}
   ORDER_STEPS: ${ORDER_STEPS:-}

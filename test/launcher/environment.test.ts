@@ -120,17 +120,12 @@ describe('the environment of the processes of npm start', () => {
     );
   });
 
-  it('passes the payment capabilities on, with the extra ones', () => {
+  it('passes the payment capabilities on', () => {
     const capabilitiesWith = (env: Record<string, string>): readonly string[] =>
       parseConfig(joiningWith(env)).payments.capabilities;
-    const extra = { PAYMENT_EXTRA_CAPABILITIES: 'changes' };
 
     assert.deepEqual(capabilitiesWith({}), ['pending', 'capture', 'refunds', 'changes']);
-    assert.deepEqual(capabilitiesWith({ ...extra, PAYMENT_CAPABILITIES: 'refunds' }), [
-      'refunds',
-      'changes',
-    ]);
-    assert.deepEqual(capabilitiesWith({ ...extra, PAYMENT_CAPABILITIES: 'none' }), []);
+    assert.deepEqual(capabilitiesWith({ PAYMENT_CAPABILITIES: 'refunds' }), ['refunds']);
   });
 
   it('generates no token for the user’s own service', () => {

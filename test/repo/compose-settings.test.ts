@@ -107,6 +107,13 @@ describe('the services of docker-compose.yml', () => {
     assert.match(environmentOf('api', own)['PAYMENT_CAPABILITIES'] ?? '', /^none,/);
   });
 
+  it('do not lose PAYMENT_EXTRA_CAPABILITIES silently', () => {
+    const set = { PAYMENT_CAPABILITIES: 'refunds', PAYMENT_EXTRA_CAPABILITIES: 'changes' };
+
+    for (const service of ['api', 'worker'])
+      assert.throws(() => configOf(service, set), /set PAYMENT_CAPABILITIES=refunds,changes$/);
+  });
+
   it('tell the payment service where browsers find it, and where the API is', () => {
     const { payments, orderSagaUrl } = configOf('payment', { PAYMENT_PORT: '4001' });
 

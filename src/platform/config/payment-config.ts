@@ -35,17 +35,20 @@ export function readPaymentConfig(
   credentials: Readonly<Record<string, readonly Credential[]>>,
 ) {
   const { reject } = variables;
-  const {
-    secretKey,
-    webhookSecret,
-    apiUrl,
-    extraCapabilities = [],
-    ...values
-  } = readSection(PAYMENTS, variables);
+  const { secretKey, webhookSecret, apiUrl, extraCapabilities, ...values } = readSection(
+    PAYMENTS,
+    variables,
+  );
   const isStripe = values.provider === 'stripe';
   const listed = values.capabilities ?? (isStripe ? PAYMENT_CAPABILITIES : []);
-  const extra = values.capabilities?.length === 0 ? [] : extraCapabilities;
+  const extra = values.capabilities?.length === 0 ? [] : (extraCapabilities ?? []);
   const capabilities = PAYMENT_CAPABILITIES.filter((one) => [...listed, ...extra].includes(one));
+  // Ignoring it would turn off a capability such as `changes` without a sign.
+  if (extraCapabilities !== undefined) {
+    reject(
+      `PAYMENT_EXTRA_CAPABILITIES is no longer supported. Remove it, and set PAYMENT_CAPABILITIES=${capabilities.join() || 'none'}`,
+    );
+  }
   if (values.capture === 'manual' && !capabilities.includes('capture')) {
     reject('PAYMENT_CAPTURE=manual needs a service with "capture" in PAYMENT_CAPABILITIES.');
   }

@@ -172,7 +172,8 @@ export const PAYMENTS = {
   }),
   extraCapabilities: setting('PAYMENT_EXTRA_CAPABILITIES', paymentCapabilities, {
     usedBy: API_AND_WORKER,
-    description: 'More capabilities, which are added to PAYMENT_CAPABILITIES unless that is none.',
+    description:
+      'Must be unset. A value stops the start, which prints the PAYMENT_CAPABILITIES to set instead.',
   }),
   publicUrl: setting('PAYMENT_PUBLIC_URL', baseUrl, {
     usedBy: ['payment'],

@@ -440,10 +440,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
   describe('without the capability changes', () => {
     let api: ReturnType<typeof apiClient>;
     before(async () => {
-      const settings = {
-        PAYMENT_CAPABILITIES: 'pending,capture,refunds',
-        PAYMENT_EXTRA_CAPABILITIES: '',
-      };
+      const settings = { PAYMENT_CAPABILITIES: 'pending,capture,refunds' };
       api = apiClient(await stack.startApi(settings));
     });
 

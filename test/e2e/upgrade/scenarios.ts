@@ -49,11 +49,14 @@ const SETTINGS = {
 /** The settings of a deployment that uses all features of its release. They do not change in the upgrade. */
 export const settingsOf = ({ format }: Release): Record<string, string> => ({
   ...SETTINGS,
-  ...(format >= 3 && { PAYMENT_EXTRA_CAPABILITIES: 'changes', INVENTORY_CAPABILITIES: 'returns' }),
+  ...(format >= 3 && {
+    PAYMENT_CAPABILITIES: 'pending,capture,refunds,changes',
+    INVENTORY_CAPABILITIES: 'returns',
+  }),
 });
 
 export const lacksChanges = (release: Release): boolean =>
-  !settingsOf(release)['PAYMENT_EXTRA_CAPABILITIES']?.includes('changes');
+  !settingsOf(release)['PAYMENT_CAPABILITIES']?.includes('changes');
 
 const CONFIRMED = { httpStatus: 201, reason: null, ledgers: ['charge', 'reserve'] };
 const REFUNDED = { httpStatus: 422, reason: 'out-of-stock', ledgers: ['charge', 'refund'] };
