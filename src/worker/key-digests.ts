@@ -1,26 +1,14 @@
 /** Lets the payment service recognize a client's key, even if a restore has lost its order and a retry has a new ID. */
 import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { activityInfo } from '@temporalio/activity';
-import type { FastifyBaseLogger } from 'fastify';
 import type { Activities } from '../activities/index.ts';
 import type { Queryable } from '../util/queryable.ts';
 
-const RETRY_MS = 2_000;
-
-/** Retries until Postgres responds. A worker reads it once, so that no charge waits for Postgres. */
-export async function readDeploymentId(db: Queryable, logger: FastifyBaseLogger): Promise<string> {
-  for (;;) {
-    try {
-      const [row] = (await db.query<{ id: string }>('select deployment_id as id from settings'))
-        .rows;
-      if (row === undefined) throw new Error('The table "settings" has lost its row.');
-      return row.id;
-    } catch (err) {
-      logger.warn({ err }, `cannot read the deployment's ID; retrying in ${RETRY_MS} ms`);
-      await sleep(RETRY_MS);
-    }
-  }
+/** A worker reads it once, so that no charge waits for Postgres. */
+export async function readDeploymentId(db: Queryable): Promise<string> {
+  const [row] = (await db.query<{ id: string }>('select deployment_id as id from settings')).rows;
+  if (row === undefined) throw new Error('The table "settings" has lost its row.');
+  return row.id;
 }
 
 /** The workflow ID stands for the tenant and the key. Providers store these digests, so the formula must never change. */

@@ -27,6 +27,7 @@ import { watchRetention } from '../platform/temporal/retention.ts';
 import { installRuntime } from '../platform/temporal/runtime.ts';
 import { keepRegistering } from '../platform/temporal/search-attributes.ts';
 import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.ts';
+import { keepTrying } from '../util/keep-trying.ts';
 import { createWebhookWorker } from '../webhooks/worker.ts';
 import { eagerClientOn } from './eager-start.ts';
 import { withGuardedCalls } from '../money/activities/guarded-calls.ts';
@@ -47,8 +48,6 @@ const POOL_SIZE = 10;
  * call, which hangs on a silent connection.
  */
 const FINALIZE_TIMEOUT_MS = 2_000;
-
-const CONNECT_RETRY_MS = 2_000;
 
 const STARTUP_RETRY_MS = 500;
 
@@ -73,6 +72,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const temporal = temporalConfig(processEnvironment());
   const { client, namespace, close: closeClient } = connectTemporal(temporal);
   const stopping = new AbortController();
+  const { signal } = stopping;
   const pool = createPool({
     connectionString: required('DATABASE_URL', config.databaseUrl),
     max: config.databasePoolSize ?? POOL_SIZE,
@@ -108,7 +108,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   return {
     graceMs,
     checkStartup,
-    eagerClient: () => (stopping.signal.aborted ? undefined : eagerClient?.()),
+    eagerClient: () => (signal.aborted ? undefined : eagerClient?.()),
     metrics: () => metrics?.() ?? Promise.resolve(''),
     isRunning: () => areAll(workers, 'RUNNING'),
     run: async () => {
@@ -116,8 +116,13 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
         installRuntime(logger, telemetryOptions, isExpectedWarning),
       );
       // A worker that cannot write its database would charge the card, and leave the order open.
-      while ((await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
-      await work(await connect());
+      while (!signal.aborted && (await checkStartup()) !== undefined) await sleep(STARTUP_RETRY_MS);
+      const readId = (): Promise<string> => readDeploymentId(pool);
+      const deploymentId = await keepTrying("read the deployment's ID", readId, logger, signal);
+      // The worker may start before Temporal.
+      const connection = await keepTrying('reach Temporal', connect, logger, signal);
+      if (deploymentId !== undefined && connection !== undefined)
+        await work(connection, deploymentId);
     },
     stop: async () => {
       stopping.abort();
@@ -129,8 +134,8 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   };
 
   /** Takes work until `stop`. */
-  async function work(connection: NativeConnection): Promise<void> {
-    const keyed = withKeyDigests(activities, await readDeploymentId(pool, logger));
+  async function work(connection: NativeConnection, deploymentId: string): Promise<void> {
+    const keyed = withKeyDigests(activities, deploymentId);
     const options = await workerOptions(config, logger, {
       orders,
       refunds,
@@ -149,7 +154,6 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
         Worker.create({ ...one, connection, namespace, shutdownGraceTime: graceMs }),
       ),
     );
-    const { signal } = stopping;
     if (signal.aborted) return;
     // Eager start ignores worker versioning (server 1.32), so it could hand an order to a build that is not current.
     if (config.workerVersion === undefined)
@@ -165,20 +169,12 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     await Promise.all([running, upkeep]);
   }
 
-  /** Retries until it connects, because the worker may start before Temporal. */
-  async function connect(): Promise<NativeConnection> {
-    for (;;) {
-      try {
-        return await NativeConnection.connect({
-          ...temporal.connectionOptions,
-          // An order's payloads are a few kilobytes, which take longer to compress than to send.
-          grpcCompression: { codec: 'none' },
-        });
-      } catch (err) {
-        logger.warn({ err }, `cannot reach Temporal; retrying in ${CONNECT_RETRY_MS} ms`);
-        await sleep(CONNECT_RETRY_MS);
-      }
-    }
+  function connect(): Promise<NativeConnection> {
+    return NativeConnection.connect({
+      ...temporal.connectionOptions,
+      // An order's payloads are a few kilobytes, which take longer to compress than to send.
+      grpcCompression: { codec: 'none' },
+    });
   }
 }
 

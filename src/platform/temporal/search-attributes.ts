@@ -1,10 +1,10 @@
-import { setTimeout } from 'node:timers/promises';
 import { isGrpcServiceError } from '@temporalio/client';
 import type { ConnectionLike } from '@temporalio/client';
 import proto from '@temporalio/proto';
 import type { FastifyBaseLogger } from 'fastify';
 import { ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../../domain/order.ts';
 import { withinTimeLimit } from '../../saga/internal/temporal.ts';
+import { keepTrying } from '../../util/keep-trying.ts';
 
 /** The server rejects a workflow start that has an unregistered search attribute. */
 export const SEARCH_ATTRIBUTES = [ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE] as const;
@@ -104,9 +104,6 @@ export async function registerSearchAttributes(
   });
 }
 
-/** A Temporal server that starts together with this process is ready within seconds. */
-const RETRY_MS = 2_000;
-
 /**
  * Retries the registration until it succeeds, while the process continues to start. If permission is denied, it logs
  * the command to run and stops.
@@ -117,18 +114,11 @@ export async function keepRegistering(
   logger: Pick<FastifyBaseLogger, 'warn' | 'error'>,
   signal: AbortSignal,
 ): Promise<void> {
-  while (!signal.aborted) {
-    try {
-      await registerSearchAttributes(connection, namespace);
-      return;
-    } catch (err) {
-      if (isDenied(err)) {
-        const command = registerCommand(namespace);
-        logger.error({ err }, `not permitted to register the search attributes; run: ${command}`);
-        return;
-      }
-      logger.warn({ err }, `cannot register the search attributes; retrying in ${RETRY_MS} ms`);
-      await setTimeout(RETRY_MS, undefined, { signal }).catch(() => undefined);
-    }
-  }
+  const register = (): Promise<void> =>
+    registerSearchAttributes(connection, namespace).catch((err: unknown) => {
+      if (!isDenied(err)) throw err;
+      const command = registerCommand(namespace);
+      logger.error({ err }, `not permitted to register the search attributes; run: ${command}`);
+    });
+  await keepTrying('register the search attributes', register, logger, signal);
 }
