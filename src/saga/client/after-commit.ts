@@ -5,7 +5,7 @@
 import { afterCommitId, afterCommitOf, planFor } from '../common/index.ts';
 import type { Committed, SagaDefinition, SagaRef } from '../common/index.ts';
 import { sagaStore } from '../postgres/saga-store.ts';
-import { sagaOptionsOf } from './options.ts';
+import { sagaOptionsOf } from './complete-options.ts';
 import type { SagaOptions } from './options.ts';
 import type { OnCommit } from './outcomes.ts';
 import { createRuntime } from './runtime.ts';

@@ -2,7 +2,7 @@ import { afterCommitId, findStep } from '../common/index.ts';
 import type { Committed, SagaDefinition } from '../common/index.ts';
 import { bindAfterCommit } from './after-commit.ts';
 import type { AnyInput, BoundSaga, BoundWorkflow, SagaRuntime } from './bound-saga.ts';
-import { sagaOptionsOf } from './options.ts';
+import { sagaOptionsOf } from './complete-options.ts';
 import type { SagaOptions, WithDefaults } from './options.ts';
 import { createRuntime } from './runtime.ts';
 import { createSubmit } from './start/submit.ts';

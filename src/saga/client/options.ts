@@ -1,11 +1,9 @@
-import { randomUUID } from 'node:crypto';
+/** The options with which a saga or a plain workflow is bound. */
 import type { Client } from '@temporalio/client';
 import type pg from 'pg';
-import { fieldsOf, limitsWith, STEP_EXECUTIONS, warnOfUnknown } from '../common/index.ts';
 import type {
   Limits,
   RecordRef,
-  SagaDefinition,
   SagaInstance,
   SagaOutcome,
   SagaRef,
@@ -13,41 +11,13 @@ import type {
   StepRecord,
 } from '../common/index.ts';
 import type { StoredResponse } from '../postgres/records.ts';
-import { sagaStore } from '../postgres/saga-store.ts';
 import type { SagaStore } from '../postgres/saga-store.ts';
-import type { Found } from './temporal/runs.ts';
+import type { HttpResponse } from './http-response.ts';
+import type { StartHooks } from './start/start-hooks.ts';
 
 export type Ids = Omit<SagaRef, 'tenant'>;
 
 type WithInput<Input> = Ids & { readonly input: Input };
-
-/** A body that is not a string is sent as JSON. */
-export interface HttpResponse {
-  readonly status: number;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body: unknown;
-}
-
-export const REQUEST_KINDS = [
-  'new',
-  'replayed',
-  'in-progress',
-  'resumed',
-  'conflict',
-  'engine-unavailable',
-] as const;
-export type RequestKind = (typeof REQUEST_KINDS)[number];
-
-export interface StartHooks {
-  /** A client on the connection of a worker in this process, which then gets the first task with the start. */
-  readonly eagerClient?: (() => Client | undefined) | undefined;
-  /** Whether a workflow belongs to another deployment. */
-  isForeign?(found: Found): Promise<boolean>;
-  /** Reports what each request found. */
-  onRequest?(kind: RequestKind, resourceId: string | undefined): void;
-  /** Wraps the write of the idempotency record, for example in a span. */
-  aroundRecord?<T>(write: () => Promise<T>): Promise<T>;
-}
 
 /** What sagas and plain workflows have in common. */
 export interface StartOptions<Input> extends Omit<StartHooks, 'isForeign'> {
@@ -137,86 +107,6 @@ export interface SagaOptions<Input, Result = unknown> extends StartOptions<Input
   readonly sagaOfOutdatedInput?: (input: unknown, workflowId: string) => SagaInstance<Input>;
 }
 
-const SAGA_OPTIONS = fieldsOf<SagaOptions<never> & { pool: never }>({
-  client: 1,
-  pool: 1,
-  store: 1,
-  taskQueue: 1,
-  limits: 1,
-  workflowIdPrefix: 1,
-  keepsKeys: 1,
-  mintId: 1,
-  deriveId: 1,
-  response: 1,
-  pending: 1,
-  stepExecution: 1,
-  describe: 1,
-  searchAttributes: 1,
-  retentionSeconds: 1,
-  sweep: 1,
-  prioritize: 1,
-  isLevel5: 1,
-  waitSecondsByStep: 1,
-  sagaOfOutdatedInput: 1,
-  eagerClient: 1,
-  onRequest: 1,
-  aroundRecord: 1,
-});
-
-const LIMITS = fieldsOf<Limits>({
-  stepTimeoutMs: 1,
-  stepDeadlineMs: 1,
-  attentionAfterSeconds: 1,
-  waitDeadlineSeconds: 1,
-  recordTtlSeconds: 1,
-});
-
-/** Fills in the defaults. @throws TypeError for an option that is missing or invalid. */
-export function sagaOptionsOf<Input>(
-  definition: SagaDefinition<Input>,
-  given: WithDefaults<SagaOptions<Input>>,
-): SagaOptions<Input> {
-  warnOfUnknown(`Binding ${definition.workflow}`, given, SAGA_OPTIONS);
-  warnOfUnknown(`\`limits\` of ${definition.workflow}`, given.limits, LIMITS);
-  const { stepExecution = 'regular', retentionSeconds = 1, prioritize = true } = given;
-  if (!['boolean', 'function'].includes(typeof prioritize)) {
-    throw new TypeError(
-      `prioritize must be a boolean or a function, not ${JSON.stringify(prioritize)}.`,
-    );
-  }
-  if (!STEP_EXECUTIONS.includes(stepExecution)) {
-    throw new TypeError(`stepExecution must be "regular" or "local", not "${stepExecution}".`);
-  }
-  if (!Number.isFinite(retentionSeconds) || retentionSeconds <= 0) {
-    throw new TypeError(`retentionSeconds must be a positive number, not ${retentionSeconds}.`);
-  }
-  if (given.deriveId !== undefined && given.retentionSeconds !== undefined) {
-    throw new TypeError(
-      'retentionSeconds cannot be used with deriveId: a reused key would take over the steps of a deleted saga.',
-    );
-  }
-  if (given.sweep !== undefined) requireWaitChecks(definition.workflow, given.sweep);
-  return {
-    response: defaultResponse,
-    keepsKeys: true,
-    ...startOptionsOf<Input>(definition, given),
-    prioritize,
-  };
-}
-
-function requireWaitChecks(workflow: string, sweep: WaitSweep<never>): void {
-  const numbers = ['everySeconds', 'maxPerSecond'] as const;
-  warnOfUnknown(`\`sweep\` of ${workflow}`, sweep, ['isPending', ...numbers]);
-  if (typeof sweep.isPending !== 'function') {
-    throw new TypeError('sweep.isPending must be a function.');
-  }
-  for (const name of numbers) {
-    const value = sweep[name] ?? 1;
-    if (Number.isFinite(value) && value > 0) continue;
-    throw new TypeError(`sweep.${name} must be a positive number, not ${value}.`);
-  }
-}
-
 /** Options as a caller gives them: a client, a task queue, a pool or a store, and any of the others. */
 export type WithDefaults<Options extends Record<'client' | 'taskQueue' | 'store', unknown>> = Pick<
   Options,
@@ -225,44 +115,3 @@ export type WithDefaults<Options extends Record<'client' | 'taskQueue' | 'store'
   Partial<Omit<Options, 'limits' | 'store'>> & { readonly limits?: Partial<Limits> } & (
     { readonly pool: pg.Pool } | Pick<Options, 'store'>
   );
-
-export function startOptionsOf<Input>(
-  definition: Pick<SagaDefinition, 'workflow' | 'cancelReason' | 'isForwardOnly'>,
-  given: WithDefaults<StartOptions<Input>>,
-): StartOptions<Input> {
-  const limits = limitsWith(given.limits);
-  const { client, taskQueue, pool, store } = given as Partial<
-    StartOptions<Input> & { pool: pg.Pool }
-  >;
-  for (const [name, value] of Object.entries({ client, taskQueue, pool: pool ?? store })) {
-    if (!value) throw new TypeError(`Binding ${definition.workflow} needs the option \`${name}\`.`);
-  }
-  return {
-    workflowIdPrefix: `${definition.workflow}-`,
-    mintId: () => randomUUID(),
-    pending: ({ id }) => ({ headers: { 'retry-after': '1' }, body: { id, status: 'processing' } }),
-    ...given,
-    limits,
-    store: 'store' in given ? given.store : sagaStore<Input>(given.pool, definition),
-  };
-}
-
-const defaultResponse = (outcome: SagaOutcome, { id }: Ids): HttpResponse =>
-  outcome.status === 'confirmed'
-    ? { status: 201, body: { id, status: outcome.status, result: outcome.result } }
-    : { status: 422, body: { id, status: outcome.status, reason: outcome.reason } };
-
-export function toStored({ status, headers = {}, body }: HttpResponse): StoredResponse {
-  const named = Object.entries(headers).map(
-    ([name, value]) => [name.toLowerCase(), value] as const,
-  );
-  const isText = typeof body === 'string';
-  return {
-    status,
-    headers: {
-      ...(!isText && { 'content-type': 'application/json' }),
-      ...Object.fromEntries(named),
-    },
-    body: isText ? body : JSON.stringify(body ?? null),
-  };
-}

@@ -25,7 +25,7 @@ import type {
 import type { Report } from '../postgres/derived-state.ts';
 import type { StoredResponse } from '../postgres/records.ts';
 import type { OpenSaga } from '../postgres/store.ts';
-import { toStored } from './options.ts';
+import { toStored } from './http-response.ts';
 import type { SagaOptions } from './options.ts';
 import { startOf } from './temporal/history.ts';
 import { completedRun, lookUp } from './temporal/runs.ts';

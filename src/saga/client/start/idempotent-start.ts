@@ -13,7 +13,8 @@ import type {
 import { OTHER_SAGA } from '../../postgres/records.ts';
 import type { OpenSaga } from '../../postgres/store.ts';
 import type { Columns } from '../../postgres/table.ts';
-import type { RequestKind, StartHooks, StartOptions } from '../options.ts';
+import type { StartOptions } from '../options.ts';
+import type { RequestKind, StartHooks } from './start-hooks.ts';
 import type { Recovered } from '../recovery/recovery.ts';
 import { EngineUnavailable, isEngineUnavailable } from '../temporal/errors.ts';
 import { lookUp, startWorkflow } from '../temporal/runs.ts';
