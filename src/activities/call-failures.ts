@@ -28,7 +28,7 @@ export interface NamedCall {
   readonly label?: string;
 }
 
-export const describe = ({ path, label = path }: NamedCall, response: ServiceResponse): string =>
+const describe = ({ path, label = path }: NamedCall, response: ServiceResponse): string =>
   `${label} returned ${summaryOf(response)}`;
 
 /**

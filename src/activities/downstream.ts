@@ -26,7 +26,7 @@ import { addAttributes, inSpan, traceHeaders } from '../platform/tracing/tracing
 import { pending } from '../saga/model/index.ts';
 import type { Pending, StepAttempt } from '../saga/model/index.ts';
 import { reasonOf } from '../util/reason-of.ts';
-import { describe, rejected, unexpected, unknownOutcome } from './call-failures.ts';
+import { rejected, unexpected, unknownOutcome } from './call-failures.ts';
 import type { NamedCall, TimedResponse } from './call-failures.ts';
 
 /** The fields that every step and compensation gets. The saga adds the key. */
@@ -65,8 +65,6 @@ interface StepPost<Result> extends KeyedPost {
   readonly result?: (body: Body) => Result | Promise<Result>;
   /** Checks the body of a 202. */
   readonly isPending?: (body: Body) => boolean;
-  /** The body for a service that rejects `body` as malformed, such as a shop's payment service that takes no `description`. */
-  readonly olderBody?: Body | undefined;
   /** The details that a 202 reports only for the wait. */
   readonly waitFields?: readonly string[];
   /** Maps the service's problem types to failure types. */
@@ -108,12 +106,6 @@ export async function postStep(
   if (isAccepted(response) && call.isPending?.(body))
     return pending(reportedIn(body, call, attempt));
   if (!isDefiniteError(response)) throw unknownOutcome(call, response, attempt, flaw);
-  if (response.status === 400 && call.olderBody !== undefined) {
-    log.warn(`${describe(call, response)}. Sending it without its newer fields.`, {
-      key: call.key,
-    });
-    return postStep(service, attempt, { ...call, body: call.olderBody, olderBody: undefined });
-  }
   const rejections = new Map(Object.entries(call.rejections ?? {}));
   const type = isVoided(response)
     ? FAILURES.stepVoided

@@ -28,14 +28,12 @@ export function paymentActivities(payment: Service, hasPending: boolean) {
     chargePayment(charge: Charge, attempt: StepAttempt) {
       const { key, orderId, amountMinor: amount, currency, paymentMethod } = charge;
       const { paymentCustomer, returnUrl, description, keyDigest } = charge;
-      const body = { orderId, amount, currency, paymentMethod, paymentCustomer, returnUrl };
       return postStep(payment, attempt, {
         path: charge.capture === 'manual' ? '/authorizations' : '/charges',
         key,
-        body: { ...body, description },
-        // A header, because a service may reject a field that it does not know.
+        body: { orderId, amount, currency, paymentMethod, paymentCustomer, returnUrl, description },
+        // A header, because a repeat may lack it, and must have the same body.
         headers: keyDigest === undefined ? {} : { 'order-saga-key-digest': keyDigest },
-        olderBody: description === undefined ? undefined : body,
         isDone: (result) => result['chargeKey'] === key && result['amount'] === amount,
         needs: 'the "chargeKey" and "amount" of the call',
         checksState: true,

@@ -141,16 +141,16 @@ describe('step activities', () => {
       });
     }
 
-    it('a 400 for a charge with a description is sent once more without it', async () => {
-      respond = (request, response) =>
-        script(requests.length === 1 ? problem(400, 'validation-failed') : DONE)(request, response);
+    it('a 400 for a charge with a description is a rejection, and no other body follows', async () => {
+      respond = script(problem(400, 'validation-failed'));
       const charge = { ...CHARGE, description: 'Two books' };
 
-      assert.equal(await resultOf(() => run('chargePayment', charge)), 'done');
-      const older = '{"orderId":"ORD-1","amount":1000,"currency":"JPY","paymentMethod":"pm_ok"';
+      assert.equal(await resultOf(() => run('chargePayment', charge)), 'StepRejected');
       assert.deepEqual(
         requests.map(({ body }) => body),
-        [`${older},"description":"Two books"}`, `${older}}`],
+        [
+          '{"orderId":"ORD-1","amount":1000,"currency":"JPY","paymentMethod":"pm_ok","description":"Two books"}',
+        ],
       );
     });
 

@@ -92,6 +92,7 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       assertReused(response);
       return requireEffects(order, 1);
     }),
+    ...(step.extraFields ? [extraFieldsCheck(step.extraFields)] : []),
     rejectionCheck('refusal', 'remembers a rejection', async (order, round) => {
       const overrides = step.rejectedBodies[round];
       for (const attempt of ['first', 'repeated']) {
@@ -167,6 +168,19 @@ export function checksOf(service: ServiceUnderCheck, contract: Contract): readon
       },
     ),
   ];
+
+  /** The second round repeats a call that has taken effect without the fields, as an open order's may have. */
+  function extraFieldsCheck(fields: Body): Check {
+    const promises = 'ignores the fields that it does not know';
+    return checksOn(service, 2)('extra-fields', promises, async (order, round) => {
+      const isRepeat = round > 0;
+      if (isRepeat) await service.step(order);
+      const response = await service.step(order, fields);
+      const call = isRepeat ? 'a repeat that adds' : 'a call with';
+      assert.ok(response.isApplied, `${call} ${JSON.stringify(fields)}: ${textOf(response)}`);
+      return requireEffects(order, 1);
+    });
+  }
 
   async function requireEffects(
     { orderId }: TestOrder,

@@ -14,6 +14,8 @@ export interface Contract {
      * checks the key.
      */
     readonly otherCurrency?: Body;
+    /** Fields that the service must accept even if it does not know them, and must not compare between repeats. */
+    readonly extraFields?: Body;
     /** The fields that differ in each request that the service must reject. Empty if it rejects none. */
     readonly rejectedBodies: readonly Body[];
     /** The problem type that the worker treats as a rejection. Undefined if any type is accepted. */
@@ -64,6 +66,7 @@ export const CONTRACTS = {
       body: { amount: 1000, currency: 'JPY', paymentMethod: 'pm_ok' },
       otherBody: { amount: 2000 },
       otherCurrency: { currency: 'EUR' },
+      extraFields: { description: 'Conformance check' },
       rejectedBodies: [{ paymentMethod: 'pm_declined' }, { paymentMethod: 'pm_unknown' }],
       rejectionProblem: 'payment-declined',
       needsKey: true,

@@ -28,7 +28,7 @@ export function paymentCalls(service: ServiceUnderCheck, contract: Contract) {
       return service.callAllowingPending({ method: 'POST', path: step.path, key, body });
     },
     authorize: ({ key, orderId }: TestOrder) =>
-      post('/authorizations', key, { orderId, ...step.body }),
+      post('/authorizations', key, { orderId, ...step.body, ...step.extraFields }),
     /** @param index chooses the idempotency key, here and in `refund`. */
     capture: (order: TestOrder, index = 0) =>
       post(`${pathOf(order)}/capture`, `${order.orderId}:cap:${index}`, { orderId: order.orderId }),

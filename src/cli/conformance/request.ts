@@ -186,6 +186,7 @@ function contractOf(options: ConformanceOptions, defaults: Contract | undefined)
       body,
       otherBody,
       ...(step?.otherCurrency && { otherCurrency: step.otherCurrency }),
+      ...(step?.extraFields && { extraFields: step.extraFields }),
       rejectedBodies: [
         ...(refusedBody === undefined ? [] : [refusedBody]),
         ...(declinedMethod === undefined ? [] : [{ paymentMethod: declinedMethod }]),

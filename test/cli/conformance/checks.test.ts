@@ -65,6 +65,16 @@ describe('conformance', () => {
     });
   }
 
+  it('a payment service that rejects a field that it does not know breaks only extra-fields', async () => {
+    assert.deepEqual(await notKeptBy('payment', undefined, rejectDescription), ['extra-fields']);
+  });
+
+  it('a payment service that compares such a field between repeats breaks extra-fields', async () => {
+    const broken = await notKeptBy('payment', ['extra-fields'], compareWholeBodies());
+
+    assert.deepEqual(broken, ['extra-fields']);
+  });
+
   for (const [name, build] of [
     ['payment', buildPaymentApp],
     ['inventory', buildInventoryApp],
@@ -318,6 +328,21 @@ function returnNotFoundFor(unknown: string) {
     JSON.stringify(body ?? {}).includes(unknown)
       ? Promise.reject(new Problem(PROTOCOL_PROBLEMS['not-found']))
       : Promise.resolve();
+}
+
+const rejectDescription = (_app: HttpApp, { body }: FastifyRequest): Promise<void> =>
+  'description' in Object(body)
+    ? Promise.reject(new Problem(PROTOCOL_PROBLEMS['validation-failed']))
+    : Promise.resolve();
+
+function compareWholeBodies() {
+  const bodies = new Map<unknown, string>();
+  return (_app: HttpApp, { url, headers, body }: FastifyRequest): Promise<void> => {
+    const text = JSON.stringify(body);
+    return url === '/charges' && bodies.getOrInsert(headers['idempotency-key'], text) !== text
+      ? Promise.reject(new Problem(PROTOCOL_PROBLEMS['idempotency-key-reused']))
+      : Promise.resolve();
+  };
 }
 
 interface Entry {
