@@ -8,6 +8,7 @@ import { assertMovementsAddUp } from '../../support/movements.ts';
 import type { Placed } from '../../support/placed.ts';
 import { execute } from '../../support/process.ts';
 import { unreplayable } from '../../support/replay.ts';
+import { assertHasSchema } from '../../support/schemas.ts';
 import { startStack } from '../../support/stack.ts';
 import type { RunningStack, WireResponse } from '../../support/stack.ts';
 import { until } from '../../support/until.ts';
@@ -81,6 +82,14 @@ for (const release of RELEASES) {
     after(async () => {
       webhooks?.close();
       await shop.close();
+    });
+
+    it('has migrated each database to its schema.sql', async () => {
+      const { env } = await stackOf(stack.env['DATA_DIR']!);
+
+      await assertHasSchema('orders', env['DATABASE_URL']!);
+      await assertHasSchema('payment', env['PAYMENT_DATABASE_URL']!);
+      await assertHasSchema('inventory', env['INVENTORY_DATABASE_URL']!);
     });
 
     if (release.format >= 2) {

@@ -18,7 +18,7 @@ export interface Release {
 export const LAST_RELEASE: Release = { format: 10, commit: '47d5d480' };
 
 /** One release for each data format, oldest first. */
-const FORMATS: readonly Release[] = [
+export const FORMATS: readonly Release[] = [
   { format: 1, commit: 'de654b5' },
   { format: 2, commit: 'dd6131c', node: 22 },
   { format: 3, commit: 'e5bd038', node: 22 },
