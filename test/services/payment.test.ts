@@ -375,7 +375,6 @@ describe('payment service', () => {
       'a lowercase currency': { currency: 'jpy' },
       'an empty order id': { orderId: '' },
       'an order id of 65 characters': { orderId: 'x'.repeat(65) },
-      'an unknown field': { paid: true },
     })) {
       it(what, async () => {
         const key = randomUUID();

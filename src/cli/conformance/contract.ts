@@ -66,7 +66,7 @@ export const CONTRACTS = {
       body: { amount: 1000, currency: 'JPY', paymentMethod: 'pm_ok' },
       otherBody: { amount: 2000 },
       otherCurrency: { currency: 'EUR' },
-      extraFields: { description: 'Conformance check' },
+      extraFields: { description: 'Conformance check', unknownField: true },
       rejectedBodies: [{ paymentMethod: 'pm_declined' }, { paymentMethod: 'pm_unknown' }],
       rejectionProblem: 'payment-declined',
       needsKey: true,

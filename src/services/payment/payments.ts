@@ -13,27 +13,23 @@ import type {
 } from '../../domain/payment-contract.ts';
 import type { NextAction } from '../../domain/payment.ts';
 import type { Period } from '../../util/moment.ts';
-import { closed, OrderId } from '../schemas.ts';
+import { OrderId } from '../schemas.ts';
 
 /** Minor units by ISO 4217. */
 export const Amount = Type.Integer({ minimum: 1, maximum: LARGEST_AMOUNT });
 const text = (maxLength: number) => Type.String({ minLength: 1, maxLength });
 
-export const ChargeRequest = Type.Object(
-  {
-    orderId: OrderId,
-    amount: Amount,
-    currency: Type.String({ pattern: '^[A-Z]{3}$' }),
-    paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
-    paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
-    returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
-    /**
-     * The description is not compared between repeats of a key, because a worker repeats a call without it after a 400.
-     */
-    description: Type.Optional(text(ORDER_LIMITS.descriptionLength)),
-  },
-  closed,
-);
+/** It is open, because the contract lets a charge have fields that a service does not know. */
+export const ChargeRequest = Type.Object({
+  orderId: OrderId,
+  amount: Amount,
+  currency: Type.String({ pattern: '^[A-Z]{3}$' }),
+  paymentMethod: text(ORDER_LIMITS.paymentMethodLength),
+  paymentCustomer: Type.Optional(text(ORDER_LIMITS.paymentCustomerLength)),
+  returnUrl: Type.Optional(text(ORDER_LIMITS.returnUrlLength)),
+  /** It is not compared between repeats of a key, because a stored charge lacks it. */
+  description: Type.Optional(text(ORDER_LIMITS.descriptionLength)),
+});
 export type ChargeRequest = Readonly<Static<typeof ChargeRequest>>;
 
 /** Names the charge that a capture, a compensation or a refund applies to. */

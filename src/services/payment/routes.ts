@@ -1,5 +1,6 @@
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
+import { Value } from 'typebox/value';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
@@ -69,7 +70,8 @@ function addChargeRoutes(app: HttpApp, handleKeyedCall: HandleKeyedCall, payment
         description: request.body.description,
         run: async (key) => {
           const keyDigest = request.headers['order-saga-key-digest'];
-          const result = await payments.charge(key, request.body, capture, keyDigest);
+          const known = Value.Clean(ChargeRequest, request.body) as ChargeRequest;
+          const result = await payments.charge(key, known, capture, keyDigest);
           const { charge, isPending, isFirst } = result;
           if (!isPending) return { status: 201, body: charge, effect: isFirst };
           const body = { chargeKey: key, status: 'pending', paymentId: charge.paymentId };
