@@ -141,6 +141,7 @@ const SUITES = {
       'cli/clients/run-command',
       'cli/stock-files',
       'e2e/compatibility/rules',
+      'e2e/upgrade/schemas',
       'launcher/orphans',
       'launcher/postgres-lock',
       'launcher/real-payments',
