@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import type { Debt } from '../../src/domain/account/debt.ts';
 import { totalOf } from '../../src/domain/account/money-facts.ts';
-import { follow, forStories, MISCHIEF, nthOf, pick, WORLD } from './generated-stories.ts';
+import {
+  follow,
+  forStories,
+  MISCHIEF,
+  MONEY_TIMEOUT_MS,
+  nthOf,
+  pick,
+  WORLD,
+} from './generated-stories.ts';
 import type { Event, Shop } from './generated-stories.ts';
 import { CHARGE } from './money-story.ts';
 
@@ -13,7 +21,9 @@ function askedBy({ story }: Shop, { refundId, next, left }: Debt): number {
   return next.do === 'pay' || isPromised ? next.amount : 0;
 }
 
-describe('following what each debt says to do next', () => {
+describe('following what each debt says to do next', function () {
+  this.timeout(MONEY_TIMEOUT_MS);
+
   it('never returns more than the charge, and is never refused, whatever has happened', async () => {
     await forStories({ ...WORLD, ...MISCHIEF, more: MISCHIEF['anyAction']! }, (shop) => {
       const { story } = shop;

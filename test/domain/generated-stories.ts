@@ -6,6 +6,12 @@ import type { Debt, DebtAction } from '../../src/domain/account/debt.ts';
 import { isLive } from '../../src/domain/account/money-facts.ts';
 import { CHARGE, Story } from './money-story.ts';
 
+/** How many stories each property of money gets. The suite `release` asks for more. */
+export const MONEY_RUNS = Number(process.env['MONEY_RUNS'] ?? 300);
+
+/** The time that such a property may take. */
+export const MONEY_TIMEOUT_MS = 120_000 + MONEY_RUNS * 50;
+
 /** Few amounts, so that refunds often look alike. */
 const choices = fc.record({
   amount: fc.constantFrom(300, 500, 1_000, 1_500, CHARGE),
@@ -184,5 +190,5 @@ export async function forStories(
       atEnd(shop);
     },
   );
-  await fc.assert(property, { numRuns: Number(process.env['MODEL_RUNS'] ?? 300) });
+  await fc.assert(property, { numRuns: MONEY_RUNS });
 }

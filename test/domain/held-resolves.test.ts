@@ -167,6 +167,41 @@ describe('a held resolve of a refund of an order of 3000', () => {
     it(behaviour, () => assert.equal(summaryOf(story()), expected));
 });
 
+describe('a held refund of a cancelled order of 3000 that has kept its money', () => {
+  const holding = (amount: number): Story =>
+    new Story('needs_attention')
+      .compensationSucceeds()
+      .refundEnds('failed')
+      .stuckRefund(amount)
+      .holdRefund();
+  const amountsOf = ({ money }: Story) => [money.amountPending, money.amountKept];
+
+  it('counts the dashboard refund that pays a part of it once', () => {
+    const story = holding(1_000).dashboardRefund(400);
+
+    assert.deepEqual(amountsOf(story), [600, 2_000]);
+    assert.deepEqual(story.debt().next, {
+      do: 'pay',
+      amount: 2_000,
+      way: 'refund',
+      checkFirst: [],
+    });
+  });
+
+  it('counts it once while the workflow has yet to take the resolve', () => {
+    const story = holding(1_000).dashboardRefund(400).payRest();
+    story.own = story.own.map((one) => ({ ...one, status: 'pending', state: 'stuck' }));
+
+    assert.deepEqual(amountsOf(story), [600, 2_000]);
+  });
+
+  it('frees nothing by taking a dashboard refund that an earlier resolve has promised', () => {
+    const story = holding(2_000).settleKept().dashboardRefund(1_000);
+
+    assert.deepEqual(amountsOf(story), [2_000, 0]);
+  });
+});
+
 describe('a held resolve of the compensation of an order of 3000', () => {
   const dueOf = ({ order, record }: Story) => dueOfCompensation(order, record, false);
 

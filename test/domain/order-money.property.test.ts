@@ -6,6 +6,7 @@ import type { OwnRefund, PaymentRecord } from '../../src/domain/account/money-fa
 import { moneyOf } from '../../src/domain/account/order-money.ts';
 import type { Money } from '../../src/domain/account/order-money.ts';
 import { termsOf } from '../../src/domain/account/resolve-terms.ts';
+import { MONEY_RUNS, MONEY_TIMEOUT_MS } from './generated-stories.ts';
 import { CHARGE, Story } from './money-story.ts';
 
 /** Few amounts, so that refunds often look alike. */
@@ -92,7 +93,7 @@ async function always(
       }
     },
   );
-  await fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: MONEY_RUNS });
 }
 
 type Shuffle = <Item>(items: readonly Item[]) => Item[];
@@ -115,7 +116,9 @@ const amountsOf = (money: Money) => [
   money.owed,
 ];
 
-describe('the money of an order, after any events,', () => {
+describe('the money of an order, after any events,', function () {
+  this.timeout(MONEY_TIMEOUT_MS);
+
   it('has no amount that is negative or a fraction', async () => {
     await always(ALL, ({ money }) => {
       for (const amount of amountsOf(money)) assert.ok(Number.isInteger(amount) && amount >= 0);

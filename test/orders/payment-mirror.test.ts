@@ -7,6 +7,7 @@ import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contr
 import { documentOfRow } from '../../src/orders/documents.ts';
 import { readChangesOnce } from '../../src/money/mirror/change-feed.ts';
 import type { ChangeFeed } from '../../src/money/mirror/change-feed.ts';
+import { createHeldResolves } from '../../src/money/operators/holds.ts';
 import { createMoneyDecisions } from '../../src/money/operators/operator-decisions.ts';
 import type { MoneyDecisions } from '../../src/money/operators/operator-decisions.ts';
 import { createPaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
@@ -14,6 +15,7 @@ import type { PaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
 import { createPaymentUpdates } from '../../src/money/mirror/payment-updates.ts';
 import type { PaymentUpdateDependencies } from '../../src/money/mirror/payment-updates.ts';
 import { refundDocuments } from '../../src/orders/refund-documents.ts';
+import { createHeldCallStore } from '../../src/orders/store/held-calls.ts';
 import { createOrderPeriods } from '../../src/orders/store/order-periods.ts';
 import { createOrderReader } from '../../src/orders/store/orders.ts';
 import { createRefundStore } from '../../src/orders/store/refunds.ts';
@@ -680,6 +682,29 @@ describe('the payment mirror of an order of ¥1,000', () => {
       await show(id, [failed]);
       assert.deepEqual((await read(id)).attention, ['money-kept']);
       assert.equal((await events('order.needs_attention')).length, 2);
+    });
+
+    it('keeps the same amount in lists and in its document as a hold comes and goes', async () => {
+      const { pool } = database;
+      const id = await order(cancelled(REFUNDED));
+      const sagaId = await refund(id, refundIn('stuck', 'needs_attention'));
+      const row = await show(id, [failedCompensation(), reported(100)]);
+      const holds = createHeldResolves({
+        pool,
+        store: mirror.store,
+        refundStore: createRefundStore(pool),
+        calls: createHeldCallStore(pool, false),
+        logger: LOGGER,
+      } as Parameters<typeof createHeldResolves>[0]);
+      const call = { orderId: id, sagaId };
+      assert.equal((await read(id)).amountKept, 600);
+
+      const hold = await holds.place(row, call, () => ({ add: BY }));
+      assert.equal((await read(id)).amountKept, 700);
+
+      await mirror.add(await stateOf(id), row.payment!.view);
+      await holds.lift(row, call, hold, BY);
+      assert.equal((await read(id)).amountKept, 600);
     });
 
     it('takes one resolve of that money, which is then not refundable', async () => {

@@ -3,6 +3,7 @@
  * resolve-covers.ts defines the terms.
  */
 import { amountDisputed } from '../dispute.ts';
+import { asIfFinal } from './free-money.ts';
 import { duesOfRefunds, partsOfDues } from './held-resolves.ts';
 import type { Due } from './held-resolves.ts';
 import {
@@ -20,6 +21,7 @@ import { isCompensationRejected, withRejection } from './outdated-view.ts';
 import type { OrderDispute, ReportedRefund } from '../payment-contract.ts';
 import { coversOf, restOf, totalByOperator } from './resolve-covers.ts';
 import type { Cover, Covers } from './resolve-covers.ts';
+import type { Part } from './money-actions.ts';
 import { termsOf } from './resolve-terms.ts';
 
 /** A refund that no own one accounts for. Its amount leaves out the parts that resolves have taken. */
@@ -73,7 +75,8 @@ export function moneyOf(
   const [ownPaid, byOperator] = [totalIn('paid'), totalIn('by operator')];
   // A dashboard refund of $4 counts by itself while it pays a hold of $10, so only $6 of that hold is pending.
   const dues = duesOfRefunds(order, refunds, record);
-  const ownPending = totalIn('pending') - totalOf(partsOfDues(dues));
+  const claimed = claimedParts(order, refunds, record, covers, dues);
+  const ownPending = totalIn('pending') - totalOf(claimed);
   // The provider may pay a refund although its call was rejected, or an operator has taken it over.
   const isGivenUp = (one: OwnRefund): boolean =>
     one.state === 'refused' ||
@@ -110,8 +113,14 @@ export function moneyOf(
   if (isRefundedSince(order, record))
     return { ...NOTHING, ...facts, amountRefunded: amountCapturedOf(order, record) ?? amountMinor };
 
-  const balance = (record?.view.amountCharged ?? 0) - othersPaid - othersPending;
-  const due = record?.followsCompensation ? dueOf(order, record, balance, facts) : 0;
+  const balance = (record?.view.amountCharged ?? 0) - othersPaid - othersPending + totalOf(claimed);
+  const unclaimed = others.map((one) => ({
+    ...one,
+    amount: one.amount - totalOf(claimed.filter(({ id }) => id === one.id && !one.partOf)),
+  }));
+  const due = record?.followsCompensation
+    ? dueOf(order, record, balance, { covers, others: unclaimed })
+    : 0;
   const owed = Math.max(0, due - settled - amountDisputed(dispute));
   const amountKept = order.status === 'cancelled' ? Math.max(0, owed - totalOf(live)) : 0;
   return {
@@ -124,6 +133,28 @@ export function moneyOf(
     remainder: Math.max(0, amountKept - unconfirmed),
     owed,
   };
+}
+
+/**
+ * The parts of dashboard refunds that pay a refund whose step is still stuck, and that count as refunds of their own
+ * until it is resolved. One that is linked with another resolve counts for that.
+ */
+function claimedParts(
+  order: OrderFacts,
+  refunds: readonly OwnRefund[],
+  record: PaymentRecord | null,
+  covers: Covers,
+  dues: Money['dues'],
+): Part[] {
+  const final = coversOf(order, refunds.map(asIfFinal), record);
+  const ofResolves = [...final.refunds].flatMap(([id, { parts = [], isReleased }]) =>
+    covers.refunds.has(id) || isReleased ? [] : parts,
+  );
+  const all = [...covers.refunds.values(), ...covers.settlements, covers.compensation];
+  const isSeparate = ({ id }: Part): boolean =>
+    record?.view.providerRefunds.some((one) => one.id === id) === true &&
+    !all.some((one) => one?.linked?.id === id && !one.parts);
+  return [...partsOfDues(dues), ...ofResolves].filter(isSeparate);
 }
 
 const NOTHING = {

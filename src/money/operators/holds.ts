@@ -148,7 +148,11 @@ export function createHeldResolves(dependencies: HeldResolveDependencies) {
         order: known,
         refunds: [],
       };
-      return work(tx, (call) => lockedCallOf(order, rows, call));
+      const result = await work(tx, (call) => lockedCallOf(order, rows, call));
+      // A hold takes dashboard refunds, and so changes `money-kept`. Lists must not wait for a read to show that.
+      const after = order.status === 'cancelled' ? await store.read(known.id, tx) : undefined;
+      if (after) await store.saveOwed(tx, after.order);
+      return result;
     });
   }
 

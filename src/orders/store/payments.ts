@@ -75,6 +75,11 @@ export function createPaymentStore(pool: pg.Pool, limits: Limits) {
       await tx.query(SAVE, [id, ...json, followsCompensation, ...derived]);
     },
 
+    /** Stores `owed` again, after a change that no read of the payment has made. The caller holds the order's lock. */
+    async saveOwed(tx: Queryable, { id, money }: OrderRow): Promise<void> {
+      await tx.query(SAVE_OWED, [id, money.owed]);
+    },
+
     async addEvent(tx: Queryable, { tenant, id }: OrderRow, event: NewEvent): Promise<void> {
       await tx.query(ADD_EVENT, [tenant, event.type, id, event.source, event.body]);
     },
@@ -151,6 +156,8 @@ const SAVE = `
   values ($1, $2, $3, $4, $5, $6, $7, $8, $9)
   on conflict (order_id) do update set view = $2, seen_at = $3, settlements = $4, announced = $5,
     follows_compensation = $6, owed_minor = $7, open_state = $8, is_overpaid = $9`;
+
+const SAVE_OWED = `update order_payments set owed_minor = $2 where order_id = $1 and owed_minor <> $2`;
 
 const REQUEST_CANCEL = `
   update orders set cancel_requested_at = now(), cancelled_by = $2
