@@ -17,7 +17,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     tests: stories('exactly once'),
     edits: [
       {
-        file: `${ACCOUNT}/failed-refunds.ts`,
+        file: `${ACCOUNT}/debts/failed-refunds.ts`,
         find: 'predatesAccount(order, knownMs) && !replacedIdOf',
         replace: '!replacedIdOf',
       },
@@ -29,7 +29,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     tests: domain('a hold beside money that was paid outside'),
     edits: [
       {
-        file: `${ACCOUNT}/held-resolves.ts`,
+        file: `${ACCOUNT}/allocation/held-resolves.ts`,
         find: 'balance - free.paidOutside',
         replace: 'balance',
       },
@@ -39,13 +39,17 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     name: 'a debt with a budget of its own',
     mistake: 'staff follow one instruction at a time',
     tests: domain('two retries that do not both fit'),
-    edits: [{ file: `${ACCOUNT}/books.ts`, find: 'books.budget -= amount;', replace: '' }],
+    edits: [
+      { file: `${ACCOUNT}/debts/instructions.ts`, find: 'books.budget -= amount;', replace: '' },
+    ],
   },
   {
     name: 'a debt paid by a pending refund',
     mistake: 'a pending refund succeeds',
     tests: domain('keeps a hold until the pending refund'),
-    edits: [{ file: `${ACCOUNT}/held-resolves.ts`, find: '!isPending && (', replace: '(' }],
+    edits: [
+      { file: `${ACCOUNT}/allocation/held-resolves.ts`, find: '!isPending && (', replace: '(' },
+    ],
   },
   {
     name: 'a debt paid outside in any amount',

@@ -1,7 +1,7 @@
 import type { TestMutant, Tests } from './mutant.ts';
 
-const FACTS = 'src/domain/account/money-facts.ts';
-const DUES = 'src/domain/account/held-resolves.ts';
+const FACTS = 'src/domain/account/facts/order-facts.ts';
+const DUES = 'src/domain/account/allocation/held-resolves.ts';
 const REVIEW = 'src/money/operators/holds.ts';
 const CALLS = 'src/orders/store/held-calls.ts';
 
@@ -20,7 +20,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: guard('against a duplicate'),
     edits: [
       {
-        file: 'src/domain/account/free-money.ts',
+        file: 'src/domain/account/allocation/allocate.ts',
         find: '? dashboardRefundsFor(own, record).filter(isLive)',
         replace:
           '? dashboardRefundsFor(own, record).filter((one) => isLive(one) && one.amount === own.amount)',
@@ -83,7 +83,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: domain('leaves what it does not need'),
     edits: [
       {
-        file: 'src/domain/account/order-money.ts',
+        file: 'src/domain/account/allocation/order-money.ts',
         find: 'amount > 0 ? { ...one, amount } : []',
         replace: 'amount > 0 ? one : []',
       },

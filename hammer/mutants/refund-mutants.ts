@@ -8,7 +8,7 @@ const stack = (grep: string): Tests => ({
 });
 
 const RULES = 'src/api/money/refund-rules.ts';
-const MONEY = 'src/domain/account/order-money.ts';
+const MONEY = 'src/domain/account/allocation/order-money.ts';
 const STORE = 'src/orders/store/refunds.ts';
 const UPDATES = 'src/money/mirror/payment-updates.ts';
 const BINDING = 'src/orders/bind-refunds.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Check } from '../../src/cli/doctor/check.ts';
 import { spaceChecks } from '../../src/cli/doctor/postgres-checks.ts';
-import { unpaidResolveCheck } from '../../src/cli/doctor/unpaid-resolves.ts';
+import { unpaidResolveCheck } from '../../src/cli/doctor/resolve-check.ts';
 import { parseConfig } from '../../src/platform/config/config.ts';
 import { freePort } from '../../src/platform/http/free-port.ts';
 import { onDatabases } from '../support/doctor.ts';

@@ -1,5 +1,5 @@
 /** Records of orders that agree with each other, for tests that plant a fault in them. */
-import { moneyOf } from '../../src/domain/account/order-money.ts';
+import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
 import { responseOf } from '../../src/orders/responses.ts';
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.ts';
 import type { SagaOutcome } from '../../src/saga/common/index.ts';

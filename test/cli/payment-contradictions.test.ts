@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { unpaidResolves } from '../../src/cli/audit/unpaid-resolves.ts';
+import { unpaidResolves } from '../../src/cli/audit/resolve-findings.ts';
 import { contradictionsIn } from '../../src/cli/evidence/contradictions.ts';
 import type {
   Evidence,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { Debt } from '../../src/domain/account/debt.ts';
+import type { Debt } from '../../src/domain/account/debts/debt.ts';
 import {
   instructionOf,
   resolverInstructionOf,
   warningOf,
-} from '../../src/domain/account/debt-words.ts';
+} from '../../src/domain/money-words/debt-words.ts';
 import { Story } from './money-story.ts';
 
 const confirmed = (): Story => new Story('confirmed');

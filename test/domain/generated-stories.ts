@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { amountDisputed, rulesOutRefunds } from '../../src/domain/dispute.ts';
-import type { Debt, DebtAction } from '../../src/domain/account/debt.ts';
-import { isLive } from '../../src/domain/account/money-facts.ts';
+import type { Debt, DebtAction } from '../../src/domain/account/debts/debt.ts';
+import { isLive } from '../../src/domain/account/facts/order-facts.ts';
 import { CHARGE, Story } from './money-story.ts';
 
 /** How many stories each property of money gets. The suite `release` asks for more. */

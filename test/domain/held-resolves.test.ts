@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { dueOfCompensation } from '../../src/domain/account/held-resolves.ts';
+import { dueOfCompensation } from '../../src/domain/account/allocation/held-resolves.ts';
 import { Story } from './money-story.ts';
 
 /** The status of each own refund, with what is due of a held one, and then the other refunds and `amountRefunded`. */

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
-import { moneyStatement, sagaMoneyStatement } from '../../src/domain/account/money-statement.ts';
-import type { OrderMoney } from '../../src/domain/account/money-statement.ts';
+import {
+  moneyStatement,
+  sagaMoneyStatement,
+} from '../../src/domain/money-words/money-statement.ts';
+import type { OrderMoney } from '../../src/domain/money-words/money-statement.ts';
 import type { CompensationState, SagaStatus, StepState } from '../../src/saga/common/index.ts';
 import { CHARGE, Story } from './money-story.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { unpaidResolveCheck } from '../../src/cli/doctor/unpaid-resolves.ts';
-import { moneyStatement } from '../../src/domain/account/money-statement.ts';
+import { unpaidResolveCheck } from '../../src/cli/doctor/resolve-check.ts';
+import { moneyStatement } from '../../src/domain/money-words/money-statement.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
 import { documentOfRow } from '../../src/orders/documents.ts';
 import { readChangesOnce } from '../../src/money/mirror/change-feed.ts';

@@ -8,7 +8,7 @@ import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/records.ts
 import { ORDERS_TABLE } from '../../src/orders/store/order-rows.ts';
 import { createRecords } from '../../src/saga/postgres/records.ts';
 import { readFailingCalls, withOpenWork } from '../../src/orders/store/open-work.ts';
-import { createMovementStore } from '../../src/orders/store/movements.ts';
+import { createMovementStore } from '../../src/orders/store/movement-store.ts';
 import { createOrderChanges } from '../../src/orders/store/order-changes.ts';
 import { createOrderEvidence } from '../../src/orders/store/order-evidence.ts';
 import { createOrderLists } from '../../src/orders/store/order-lists.ts';

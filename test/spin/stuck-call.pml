@@ -20,8 +20,8 @@ mtype:guard = {
   RESOLVE_RECALLS,   /* src/saga/client/operator.ts: a resolve reads the histories first */
   ABORT_REMEMBERS,   /* src/saga/client/recovery/run-facts.ts: a resolve that a repair got at its abort counts */
   RELEASE_IDLE,      /* src/saga/client/recovery/next-action.ts: a run that waits for a settled call is woken */
-  FOLLOW_PENDING,    /* src/domain/account/resolve-covers.ts: a resolve follows a pending refund, and the operator pays nothing */
-  OWED_AGAIN         /* src/domain/account/resolve-covers.ts: if that refund fails, the debt shows again */
+  FOLLOW_PENDING,    /* src/domain/account/allocation/resolve-covers.ts: a resolve follows a pending refund, and the operator pays nothing */
+  OWED_AGAIN         /* src/domain/account/allocation/resolve-covers.ts: if that refund fails, the debt shows again */
 };
 #ifndef OFF
 #define OFF 0

@@ -2,7 +2,7 @@
 import { instructionOf } from '../../domain/account/index.ts';
 import type { Debt, Part } from '../../domain/account/index.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
-import type { NewMoneyAction } from '../../orders/store/money-actions.ts';
+import type { NewMoneyAction } from '../../orders/store/money-action-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';

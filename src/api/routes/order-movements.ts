@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import { MovementSchema } from '../../orders/account-schemas.ts';
-import { createMovementStore } from '../../orders/store/movements.ts';
+import { createMovementStore } from '../../orders/store/movement-store.ts';
 import { limitsOf } from '../../platform/config/config.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { component } from '../openapi/components.ts';

@@ -5,7 +5,7 @@ import { parsedFrom } from '../read-from.ts';
 import { DEFAULT_RATE } from './options.ts';
 import { FailedRead } from './retrying-reader.ts';
 import type { Read } from './retrying-reader.ts';
-import { listPayments } from './payments.ts';
+import { listPayments } from './listed-payments.ts';
 
 /**
  * @returns evidence with an `error` if only this payment cannot be read.

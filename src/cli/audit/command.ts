@@ -60,7 +60,11 @@ export function addAuditCommand(program: Command, run: Run): void {
       run(options, async (context) =>
         options.movements === undefined
           ? (await import('./audit.ts')).audit(context, options)
-          : (await import('./movements.ts')).exportMovements(context, options.movements, options),
+          : (await import('./movement-report.ts')).exportMovements(
+              context,
+              options.movements,
+              options,
+            ),
       ),
     );
 }

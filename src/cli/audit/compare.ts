@@ -19,9 +19,9 @@ import { findingFor } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { AuditedOrders } from './orders.ts';
 import type { Read } from './retrying-reader.ts';
-import { amountsOfListed } from './payments.ts';
-import type { Payment } from './payments.ts';
-import { unpaidResolves } from './unpaid-resolves.ts';
+import { amountsOfListed } from './listed-payments.ts';
+import type { Payment } from './listed-payments.ts';
+import { unpaidResolves } from './resolve-findings.ts';
 
 /** Leaves most of a service's 20 database connections to checkout. */
 const CONCURRENCY = 6;

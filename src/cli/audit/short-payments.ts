@@ -7,8 +7,8 @@ import type { Period } from '../../util/moment.ts';
 import { findingFor } from './finding.ts';
 import type { Finding } from './finding.ts';
 import type { Read } from './retrying-reader.ts';
-import { amountsOfListed, listPayments } from './payments.ts';
-import type { Payment } from './payments.ts';
+import { amountsOfListed, listPayments } from './listed-payments.ts';
+import type { Payment } from './listed-payments.ts';
 
 /** The provider's clock may differ from ours. The wider search is made only for a payment that is still missing. */
 const MARGINS_MS = [2_000, 600_000];

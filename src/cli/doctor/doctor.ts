@@ -23,7 +23,7 @@ import { encodingChecks, postgresChecks, spaceChecks } from './postgres-checks.t
 import { queueChecks } from './queue-checks.ts';
 import { shopStepChecks } from './shop-step-checks.ts';
 import { connectForChecks, temporalChecks } from './temporal-checks.ts';
-import { unpaidResolveCheck } from './unpaid-resolves.ts';
+import { unpaidResolveCheck } from './resolve-check.ts';
 
 const COLOURS: Readonly<Record<Check['state'], Style>> = {
   ok: 'green',

@@ -5,21 +5,21 @@
  * provider's refund, a dispute, or money that is sent outside. A payment pays a debt only if the debt's own call made it,
  * or an operator says so. Any other payment raises a question.
  */
-import { booksOf } from './books.ts';
-import type { Books } from './books.ts';
-import type { Debt } from './debt.ts';
-import { debtOfFailed, debtOfWithdrawn } from './failed-debts.ts';
-import { failedRefundsOf } from './failed-refunds.ts';
-import type { AnyRefund, FailedRefund } from './failed-refunds.ts';
-import { refundsThatStop } from './free-money.ts';
-import type { Overpayment } from './money-actions.ts';
-import { isEnded, isLive } from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import { moneyOf } from './order-money.ts';
-import type { Money } from './order-money.ts';
-import { overpaymentsOf } from './overpaid.ts';
-import { debtOfPayment } from './payment-debt.ts';
-import { debtOfRefund } from './refund-debts.ts';
+import { booksOf } from './debts/instructions.ts';
+import type { Books } from './debts/instructions.ts';
+import type { Debt } from './debts/debt.ts';
+import { debtOfFailed, debtOfWithdrawn } from './debts/failed-debts.ts';
+import { failedRefundsOf } from './debts/failed-refunds.ts';
+import type { AnyRefund, FailedRefund } from './debts/failed-refunds.ts';
+import { refundsThatStop } from './allocation/allocate.ts';
+import type { Overpayment } from './facts/money-actions.ts';
+import { isEnded, isLive } from './facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from './facts/order-facts.ts';
+import { moneyOf } from './allocation/order-money.ts';
+import type { Money } from './allocation/order-money.ts';
+import { overpaymentsOf } from './checks/overpaid.ts';
+import { debtOfPayment } from './debts/payment-debt.ts';
+import { debtOfRefund } from './debts/refund-debts.ts';
 
 export interface Account {
   readonly money: Money;

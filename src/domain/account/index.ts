@@ -1,8 +1,8 @@
 /** The rules of an order's money. Other folders import only this file. */
 export { accountOf } from './account.ts';
 export type { Account } from './account.ts';
-export { DEBT_ACTIONS, DEBT_STATES, DOUBTS } from './debt.ts';
-export type { Debt, DebtAction, DebtPayment, Next } from './debt.ts';
+export { DEBT_ACTIONS, DEBT_STATES, DOUBTS } from './debts/debt.ts';
+export type { Debt, DebtAction, DebtPayment, Next } from './debts/debt.ts';
 export {
   instructionOf,
   laterRefundsWords,
@@ -10,13 +10,13 @@ export {
   resolverInstructionOf,
   WAIT,
   warningOf,
-} from './debt-words.ts';
-export type { AnyRefund } from './failed-refunds.ts';
-export { refundsThatStop, refundsToJoin, unusedIn } from './free-money.ts';
-export { dueOfCompensation, dueOfResolve, termsWith } from './held-resolves.ts';
-export type { Due } from './held-resolves.ts';
-export { MONEY_ACTIONS, OVERPAID_CAUSES } from './money-actions.ts';
-export type { MoneyAction, Part } from './money-actions.ts';
+} from '../money-words/debt-words.ts';
+export type { AnyRefund } from './debts/failed-refunds.ts';
+export { refundsThatStop, refundsToJoin, unusedIn } from './allocation/allocate.ts';
+export { dueOfCompensation, dueOfResolve, termsWith } from './allocation/held-resolves.ts';
+export type { Due } from './allocation/held-resolves.ts';
+export { MONEY_ACTIONS, OVERPAID_CAUSES } from './facts/money-actions.ts';
+export type { MoneyAction, Part } from './facts/money-actions.ts';
 export {
   amountCapturedOf,
   dashboardRefundsSince,
@@ -31,10 +31,16 @@ export {
   resolveOf,
   totalOf,
   withView,
-} from './money-facts.ts';
-export type { Hold, OwnRefund, PaymentRecord, SettledRefund, Settlement } from './money-facts.ts';
-export { CANCEL_CAUSES, isUntouched, whyMoneyIsGone } from './money-gone.ts';
-export type { CancelCause } from './money-gone.ts';
+} from './facts/order-facts.ts';
+export type {
+  Hold,
+  OwnRefund,
+  PaymentRecord,
+  SettledRefund,
+  Settlement,
+} from './facts/order-facts.ts';
+export { CANCEL_CAUSES, isUntouched, whyMoneyIsGone } from './facts/money-gone.ts';
+export type { CancelCause } from './facts/money-gone.ts';
 export {
   compensationOutcomeOf,
   isAuthorization,
@@ -43,17 +49,17 @@ export {
   moneyStatement,
   paymentWarning,
   sagaMoneyStatement,
-} from './money-statement.ts';
-export type { OrderMoney } from './money-statement.ts';
-export { MOVEMENT_KINDS } from './movement.ts';
-export type { EndedRefund, Movement, MovementKind } from './movement.ts';
-export { movementsOf } from './movements.ts';
-export type { DisputeChange } from './movements.ts';
-export { outsideRefund } from './order-money.ts';
-export type { Money, OtherRefund } from './order-money.ts';
-export { readOf } from './outdated-view.ts';
-export { amountsOfView, netOf } from './provider-amounts.ts';
-export type { Amounts } from './provider-amounts.ts';
+} from '../money-words/money-statement.ts';
+export type { OrderMoney } from '../money-words/money-statement.ts';
+export { MOVEMENT_KINDS } from './movements/movement.ts';
+export type { EndedRefund, Movement, MovementKind } from './movements/movement.ts';
+export { movementsOf } from './movements/movements.ts';
+export type { DisputeChange } from './movements/movements.ts';
+export { outsideRefund } from './allocation/order-money.ts';
+export type { Money, OtherRefund } from './allocation/order-money.ts';
+export { readOf } from './facts/outdated-view.ts';
+export { amountsOfView, netOf } from '../payment-view.ts';
+export type { Amounts } from '../payment-view.ts';
 export {
   balanceAt,
   coversOf,
@@ -62,11 +68,11 @@ export {
   totalByOperator,
   viewAt,
   whyOwedAgain,
-} from './resolve-covers.ts';
-export type { Cover, Covers } from './resolve-covers.ts';
-export { followsOwnCall, isPaidOutside, termsFor, termsOf } from './resolve-terms.ts';
-export { resolvedOf } from './resolved.ts';
-export type { Resolved } from './resolved.ts';
+} from './allocation/resolve-covers.ts';
+export type { Cover, Covers } from './allocation/resolve-covers.ts';
+export { followsOwnCall, isPaidOutside, termsFor, termsOf } from './facts/resolve-terms.ts';
+export { resolvedOf } from './checks/resolved.ts';
+export type { Resolved } from './checks/resolved.ts';
 export { returnedRefundsIn } from './returned-refunds.ts';
 export type { ReturnedRefund } from './returned-refunds.ts';
-export { unpaidResolvesOf, wasDisputed } from './unpaid-resolves.ts';
+export { unpaidResolvesOf, wasDisputed } from './checks/unpaid-resolves.ts';

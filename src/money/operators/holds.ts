@@ -20,7 +20,7 @@ import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
 import { refundIdOfCall, stepOfCall } from '../../orders/store/held-calls.ts';
 import type { HeldCall, HeldCallStore, MoneyCall } from '../../orders/store/held-calls.ts';
-import { addMoneyAction } from '../../orders/store/money-actions.ts';
+import { addMoneyAction } from '../../orders/store/money-action-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { PaymentStore } from '../../orders/store/payments.ts';
 import { toOwnRefund, withdrawnResult } from '../../orders/store/refund-rows.ts';

@@ -21,7 +21,7 @@ import type { Columns, SagaRow, SagaTable } from '../../saga/postgres/index.ts';
 import { attentionList, attentionOfOrder, orderWaitMs } from './attention.ts';
 import { column, derived, mappingOf, nullable, optional, required } from './columns.ts';
 import { holdOf } from './held-calls.ts';
-import { MONEY_ACTIONS_OF_ORDER, moneyActionsIn } from './money-actions.ts';
+import { MONEY_ACTIONS_OF_ORDER, moneyActionsIn } from './money-action-rows.ts';
 import { DEFAULT_PLAN } from './plan.ts';
 import {
   PAYMENT_OF_ORDER,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'csv-parse/sync';
-import { createMovementStore } from '../../../src/orders/store/movements.ts';
+import { createMovementStore } from '../../../src/orders/store/movement-store.ts';
 import { migrate } from '../../../src/platform/postgres/migrate.ts';
 import { insertOrderRows } from '../../support/bulk-orders.ts';
 import { temporaryFolder } from '../../support/cleanup.ts';

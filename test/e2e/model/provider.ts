@@ -1,5 +1,9 @@
 import { amountDisputed } from '../../../src/domain/dispute.ts';
-import { isLive, isDashboardRefund, totalOf } from '../../../src/domain/account/money-facts.ts';
+import {
+  isLive,
+  isDashboardRefund,
+  totalOf,
+} from '../../../src/domain/account/facts/order-facts.ts';
 import type { PaymentView } from '../../../src/domain/payment-contract.ts';
 import type { ServiceProbe } from '../../support/stack.ts';
 

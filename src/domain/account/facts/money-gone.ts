@@ -1,7 +1,7 @@
 /** When an open order has lost its money, and so must not be confirmed. */
-import { rulesOutRefunds } from '../dispute.ts';
-import { isDashboardRefund, isLive, totalOf } from './money-facts.ts';
-import type { PaymentView, ReportedRefund } from '../payment-contract.ts';
+import { rulesOutRefunds } from '../../dispute.ts';
+import { isDashboardRefund, isLive, totalOf } from './order-facts.ts';
+import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
 
 /** Why the app itself has requested an order's cancel. */
 export const CANCEL_CAUSES = ['payment-refunded', 'payment-disputed'] as const;

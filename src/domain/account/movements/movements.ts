@@ -2,17 +2,17 @@
  * The dated movements of an order's money. Each is booked when the order first knew of it, so no later event changes it.
  * A refund that is pending in January and succeeds in February belongs to February.
  */
-import { amountDisputed, rulesOutRefunds } from '../dispute.ts';
-import type { OrderDispute } from '../payment-contract.ts';
-import { amountCapturedOf, paymentStepOf, seenAtMs } from './money-facts.ts';
-import type { PaymentRecord } from './money-facts.ts';
-import { isKnownCharged } from './money-statement.ts';
+import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
+import type { OrderDispute } from '../../payment-contract.ts';
+import { amountCapturedOf, paymentStepOf, seenAtMs } from '../facts/order-facts.ts';
+import type { PaymentRecord } from '../facts/order-facts.ts';
+import { isKnownCharged } from '../../money-words/money-statement.ts';
 import { earliest, msOf } from './movement.ts';
 import type { Booked, EndedRefund, Movement } from './movement.ts';
-import { wasRefunded } from './order-money.ts';
-import { promisedOutside } from './outside-payments.ts';
+import { wasRefunded } from '../allocation/order-money.ts';
+import { promisedOutside } from '../allocation/outside-payments.ts';
 import { refundMovements } from './refund-movements.ts';
-import type { DatedOrder } from './resolved.ts';
+import type { DatedOrder } from '../checks/resolved.ts';
 
 /** The payment's dispute as the order saw it at one time. Its amount is the sum of all that stand. */
 export interface DisputeChange extends Pick<OrderDispute, 'id' | 'status' | 'amount'> {

@@ -1,7 +1,7 @@
 /** Works out how much of each held resolve the provider shows. resolve-covers.ts defines the terms. */
-import { amountDisputed } from '../dispute.ts';
-import { asIfFinal } from './free-money.ts';
-import { decidedPartOf } from './money-actions.ts';
+import { amountDisputed } from '../../dispute.ts';
+import { asIfFinal } from './allocate.ts';
+import { decidedPartOf } from '../facts/money-actions.ts';
 import {
   dashboardRefundsFor,
   isDashboardRefund,
@@ -9,13 +9,13 @@ import {
   providerRefundsOf,
   refundUnder,
   totalOf,
-} from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
+} from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
 import { outsidePaymentsOf } from './outside-payments.ts';
-import type { ReportedRefund } from '../payment-contract.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
 import { coversOf, balanceAt, restOf } from './resolve-covers.ts';
-import { isPaidOutside } from './resolve-terms.ts';
-import type { PaidBy, ResolveTerms } from './resolve-terms.ts';
+import { isPaidOutside } from '../facts/resolve-terms.ts';
+import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
 
 export interface Due {
   /** What is still to pay. It is never more than the provider's balance, less what was paid outside. */

@@ -2,8 +2,8 @@
  * Where an order's money is.
  * resolve-covers.ts defines the terms.
  */
-import { amountDisputed } from '../dispute.ts';
-import { asIfFinal } from './free-money.ts';
+import { amountDisputed } from '../../dispute.ts';
+import { asIfFinal } from './allocate.ts';
 import { duesOfRefunds, partsOfDues } from './held-resolves.ts';
 import type { Due } from './held-resolves.ts';
 import {
@@ -14,15 +14,15 @@ import {
   refundUnder,
   resolveOf,
   totalOf,
-} from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import { compensationOutcomeOf, isKnownCharged } from './money-statement.ts';
-import { isCompensationRejected, withRejection } from './outdated-view.ts';
-import type { OrderDispute, ReportedRefund } from '../payment-contract.ts';
+} from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import { compensationOutcomeOf, isKnownCharged } from '../../money-words/money-statement.ts';
+import { isCompensationRejected, withRejection } from '../facts/outdated-view.ts';
+import type { OrderDispute, ReportedRefund } from '../../payment-contract.ts';
 import { coversOf, restOf, totalByOperator } from './resolve-covers.ts';
 import type { Cover, Covers } from './resolve-covers.ts';
-import type { Part } from './money-actions.ts';
-import { termsOf } from './resolve-terms.ts';
+import type { Part } from '../facts/money-actions.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 
 /** A refund that no own one accounts for. Its amount leaves out the parts that resolves have taken. */
 export interface OtherRefund extends ReportedRefund {

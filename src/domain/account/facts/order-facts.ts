@@ -1,11 +1,11 @@
 /** What is stored about an order's money. `moneyOf` derives the amounts. resolve-covers.ts has the terms. */
-import type { Intervention, SagaStatus, StepRecord } from '../../saga/model/index.ts';
-import { withKnownFacts } from './known-facts.ts';
+import type { Intervention, SagaStatus, StepRecord } from '../../../saga/model/index.ts';
+import { withKnownFacts } from './payment-record.ts';
 import type { MoneyAction } from './money-actions.ts';
-import type { Order } from '../order.ts';
-import type { PartialCapture } from '../partial-capture.ts';
-import type { OrderDispute, PaymentView, ReportedRefund } from '../payment-contract.ts';
-import type { RefundStatus } from '../refund.ts';
+import type { Order } from '../../order.ts';
+import type { PartialCapture } from '../../partial-capture.ts';
+import type { OrderDispute, PaymentView, ReportedRefund } from '../../payment-contract.ts';
+import type { RefundStatus } from '../../refund.ts';
 
 /** An operator's resolve of `money-kept`. */
 export interface Settlement extends Intervention {

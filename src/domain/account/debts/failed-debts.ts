@@ -1,14 +1,14 @@
 /** The debt of a refund that has failed, or was withdrawn. */
-import { draw, laterRefunds } from './books.ts';
-import type { Books } from './books.ts';
+import { draw, laterRefunds } from './instructions.ts';
+import type { Books } from './instructions.ts';
 import { actionsOf, doubtField, paymentsOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
 import type { FailedRefund } from './failed-refunds.ts';
-import { totalOf } from './money-facts.ts';
-import type { OwnRefund } from './money-facts.ts';
+import { totalOf } from '../facts/order-facts.ts';
+import type { OwnRefund } from '../facts/order-facts.ts';
 import { paymentsIn } from './refund-debts.ts';
-import type { Cover } from './resolve-covers.ts';
-import { termsOf } from './resolve-terms.ts';
+import type { Cover } from '../allocation/resolve-covers.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 
 export const debtOfWithdrawn = ({ id, amount, isInDoubt }: OwnRefund): Debt => ({
   refundId: id,

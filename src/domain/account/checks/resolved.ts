@@ -1,9 +1,9 @@
 /** Lists an order's resolves of money in one form, whatever each has resolved. */
-import { dashboardRefundsLike, isLive, refundUnder } from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { ReportedRefund } from '../payment-contract.ts';
-import { coversOf } from './resolve-covers.ts';
-import type { Cover } from './resolve-covers.ts';
+import { dashboardRefundsLike, isLive, refundUnder } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
+import { coversOf } from '../allocation/resolve-covers.ts';
+import type { Cover } from '../allocation/resolve-covers.ts';
 
 export interface DatedOrder extends OrderFacts {
   readonly createdAt: Date;

@@ -1,9 +1,9 @@
 /** The signs that a customer may be paid twice. None of them changes an amount. */
-import { amountDisputed } from '../dispute.ts';
-import type { ReportedRefund } from '../payment-contract.ts';
-import type { Books } from './books.ts';
-import { partsOfDues } from './held-resolves.ts';
-import type { Overpayment } from './money-actions.ts';
+import { amountDisputed } from '../../dispute.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
+import type { Books } from '../debts/instructions.ts';
+import { partsOfDues } from '../allocation/held-resolves.ts';
+import type { Overpayment } from '../facts/money-actions.ts';
 import {
   dashboardRefundsFor,
   factOfStatus,
@@ -15,11 +15,11 @@ import {
   resolveOf,
   seenAtMs,
   totalOf,
-} from './money-facts.ts';
-import type { OwnRefund } from './money-facts.ts';
-import { lateCompensations } from './outside-payments.ts';
-import { sameIn } from './resolve-covers.ts';
-import { termsOf } from './resolve-terms.ts';
+} from '../facts/order-facts.ts';
+import type { OwnRefund } from '../facts/order-facts.ts';
+import { lateCompensations } from '../allocation/outside-payments.ts';
+import { sameIn } from '../allocation/resolve-covers.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 
 interface Sign extends Overpayment {
   /** When the order learned the last fact of it. */

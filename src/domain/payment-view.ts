@@ -1,6 +1,6 @@
-import { amountDisputed } from '../dispute.ts';
-import { totalOf } from './money-facts.ts';
-import type { PaymentView } from '../payment-contract.ts';
+import { amountDisputed } from './dispute.ts';
+import { totalOf } from './account/facts/order-facts.ts';
+import type { PaymentView } from './payment-contract.ts';
 
 /** What the provider shows of one payment, in minor units. */
 export interface Amounts {

@@ -1,5 +1,5 @@
 /** What a newer view of a payment cannot take back. */
-import type { PaymentView, ReportedRefund } from '../payment-contract.ts';
+import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
 
 /**
  * A dispute that is no longer reported keeps its last status, because nobody has said who has won. A refund that has

@@ -1,12 +1,12 @@
 /** Finds the resolves through the provider that nobody has paid there. The order counts their money as returned. */
-import { rulesOutRefunds } from '../dispute.ts';
-import { dashboardRefundsSince, isLive, totalOf } from './money-facts.ts';
-import type { OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { PaymentView } from '../payment-contract.ts';
-import { amountsOfView, netOf } from './provider-amounts.ts';
-import type { Amounts } from './provider-amounts.ts';
-import { restOf, sameIn, totalByOperator } from './resolve-covers.ts';
-import { termsOf } from './resolve-terms.ts';
+import { rulesOutRefunds } from '../../dispute.ts';
+import { dashboardRefundsSince, isLive, totalOf } from '../facts/order-facts.ts';
+import type { OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import type { PaymentView } from '../../payment-contract.ts';
+import { amountsOfView, netOf } from '../../payment-view.ts';
+import type { Amounts } from '../../payment-view.ts';
+import { restOf, sameIn, totalByOperator } from '../allocation/resolve-covers.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 import { resolvedOf } from './resolved.ts';
 import type { DatedOrder, Resolved } from './resolved.ts';
 

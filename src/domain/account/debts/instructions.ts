@@ -1,17 +1,17 @@
 /** What the rules of all debts share. */
-import { rulesOutRefunds } from '../dispute.ts';
+import { rulesOutRefunds } from '../../dispute.ts';
 import type { Doubt, Next } from './debt.ts';
 import { doubtField } from './debt.ts';
-import { asIfFinal, unusedIn } from './free-money.ts';
-import type { Unused } from './free-money.ts';
-import { isLive, refundUnder, totalOf } from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { Money } from './order-money.ts';
-import { outsidePaymentsOf } from './outside-payments.ts';
-import type { OutsidePayment } from './outside-payments.ts';
-import { balanceAt, coversOf } from './resolve-covers.ts';
-import type { Cover } from './resolve-covers.ts';
-import { isPaidOutside, termsOf } from './resolve-terms.ts';
+import { asIfFinal, unusedIn } from '../allocation/allocate.ts';
+import type { Unused } from '../allocation/allocate.ts';
+import { isLive, refundUnder, totalOf } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import type { Money } from '../allocation/order-money.ts';
+import { outsidePaymentsOf } from '../allocation/outside-payments.ts';
+import type { OutsidePayment } from '../allocation/outside-payments.ts';
+import { balanceAt, coversOf } from '../allocation/resolve-covers.ts';
+import type { Cover } from '../allocation/resolve-covers.ts';
+import { isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
 
 export interface Books {
   readonly order: OrderFacts;

@@ -12,8 +12,8 @@
  * - A linked refund is the provider's refund that is the same money as a resolve.
  * - A held resolve waits for the provider to show its money. Its terms then say which parts of that money are its own.
  */
-import type { Intervention } from '../../saga/model/index.ts';
-import { amountDisputed, rulesOutRefunds } from '../dispute.ts';
+import type { Intervention } from '../../../saga/model/index.ts';
+import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
 import {
   failureCodeOf,
   isEnded,
@@ -24,12 +24,12 @@ import {
   providerRefundsOf,
   resolveOf,
   totalOf,
-} from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from './money-facts.ts';
-import { isKnownCharged } from './money-statement.ts';
-import type { PaymentView, ReportedRefund } from '../payment-contract.ts';
-import { followsOwnCall, termsOf } from './resolve-terms.ts';
-import type { PaidBy, ResolveTerms } from './resolve-terms.ts';
+} from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from '../facts/order-facts.ts';
+import { isKnownCharged } from '../../money-words/money-statement.ts';
+import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
+import { followsOwnCall, termsOf } from '../facts/resolve-terms.ts';
+import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
 
 /** How one resolve counts. */
 export interface Cover {

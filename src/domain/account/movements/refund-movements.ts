@@ -1,5 +1,5 @@
 /** The refunds that have reached the customer, each whole, and their later failures. */
-import type { ReportedRefund } from '../payment-contract.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
 import {
   isDashboardRefund,
   isLive,
@@ -8,12 +8,12 @@ import {
   refundUnder,
   seenAtMs,
   totalOf,
-} from './money-facts.ts';
-import type { PaymentRecord } from './money-facts.ts';
+} from '../facts/order-facts.ts';
+import type { PaymentRecord } from '../facts/order-facts.ts';
 import { earliest, msOf } from './movement.ts';
 import type { Booked, EndedRefund } from './movement.ts';
-import { wasRefunded } from './order-money.ts';
-import type { DatedOrder } from './resolved.ts';
+import { wasRefunded } from '../allocation/order-money.ts';
+import type { DatedOrder } from '../checks/resolved.ts';
 
 /** A refund, as far as a call or a read has shown it. */
 interface Known extends Pick<Booked, 'amount' | 'refundId' | 'callKey'> {

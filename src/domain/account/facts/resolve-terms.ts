@@ -1,5 +1,5 @@
-import type { Intervention } from '../../saga/model/index.ts';
-import type { PaymentView } from '../payment-contract.ts';
+import type { Intervention } from '../../../saga/model/index.ts';
+import type { PaymentView } from '../../payment-contract.ts';
 
 /** What a resolve of money records. Some stored resolves have none, and a guess could move money. */
 export interface ResolveTerms {

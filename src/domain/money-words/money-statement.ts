@@ -1,13 +1,13 @@
 import type { SagaStatus, StepRecord } from '../../saga/model/index.ts';
 import { isAddedStep } from '../added-steps.ts';
 import { rulesOutRefunds } from '../dispute.ts';
-import type { Debt } from './debt.ts';
-import { totalOf } from './money-facts.ts';
+import type { Debt } from '../account/debts/debt.ts';
+import { totalOf } from '../account/facts/order-facts.ts';
 import { formatMoney } from '../money.ts';
 import type { Order } from '../order.ts';
 import type { OrderDispute } from '../payment-contract.ts';
 import type { RefundStatus } from '../refund.ts';
-import type { ReturnedRefund } from './returned-refunds.ts';
+import type { ReturnedRefund } from '../account/returned-refunds.ts';
 
 type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
 

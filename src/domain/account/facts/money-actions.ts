@@ -1,5 +1,5 @@
 /** What operators have said about an order's money, besides retries and resolves. Workflows never see these. */
-import type { Intervention } from '../../saga/model/index.ts';
+import type { Intervention } from '../../../saga/model/index.ts';
 
 export const MONEY_ACTIONS = ['hold', 'lift', 'withdraw', 'decide', 'acknowledge'] as const;
 

@@ -1,8 +1,8 @@
 /** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
-import { amountDisputed, rulesOutRefunds } from '../dispute.ts';
-import { partsOfDues } from './held-resolves.ts';
-import { decidedPartOf } from './money-actions.ts';
-import type { Part } from './money-actions.ts';
+import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
+import { partsOfDues } from '../allocation/held-resolves.ts';
+import { decidedPartOf } from '../facts/money-actions.ts';
+import type { Part } from '../facts/money-actions.ts';
 import {
   dashboardRefundsFor,
   isLive,
@@ -10,9 +10,9 @@ import {
   refundUnder,
   seenAtMs,
   totalOf,
-} from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord, SettledRefund } from './money-facts.ts';
-import type { Money, OtherRefund } from './order-money.ts';
+} from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord, SettledRefund } from '../facts/order-facts.ts';
+import type { Money, OtherRefund } from '../allocation/order-money.ts';
 
 export type AnyRefund = OwnRefund | OtherRefund;
 

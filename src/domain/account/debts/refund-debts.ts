@@ -1,16 +1,16 @@
 /** The debt of an own refund that has not failed. */
-import { amountDisputed } from '../dispute.ts';
-import { draw, laterRefunds, nothingLeft, takenOn } from './books.ts';
-import type { Books } from './books.ts';
+import { amountDisputed } from '../../dispute.ts';
+import { draw, laterRefunds, nothingLeft, takenOn } from './instructions.ts';
+import type { Books } from './instructions.ts';
 import { actionsOf, doubtField, paymentsOf } from './debt.ts';
 import type { Debt, DebtPayment, Doubt, Next } from './debt.ts';
-import { refundsThatStop } from './free-money.ts';
-import { dueOfResolve } from './held-resolves.ts';
-import type { Due } from './held-resolves.ts';
-import { isLive, refundUnder, totalOf } from './money-facts.ts';
-import type { Hold, OwnRefund } from './money-facts.ts';
-import type { Cover } from './resolve-covers.ts';
-import { isPaidOutside } from './resolve-terms.ts';
+import { refundsThatStop } from '../allocation/allocate.ts';
+import { dueOfResolve } from '../allocation/held-resolves.ts';
+import type { Due } from '../allocation/held-resolves.ts';
+import { isLive, refundUnder, totalOf } from '../facts/order-facts.ts';
+import type { Hold, OwnRefund } from '../facts/order-facts.ts';
+import type { Cover } from '../allocation/resolve-covers.ts';
+import { isPaidOutside } from '../facts/resolve-terms.ts';
 
 export const WAIT_FOR_CALL: Next = { do: 'wait', because: 'call' };
 export const WAIT_FOR_READ: Next = { do: 'wait', because: 'read' };

@@ -1,12 +1,18 @@
 /** The money that operators return outside the provider. */
-import type { Intervention } from '../../saga/model/index.ts';
-import type { ReportedRefund } from '../payment-contract.ts';
-import { isLive, paymentStepOf, providerRefundsOf, refundUnder, resolveOf } from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
+import type { Intervention } from '../../../saga/model/index.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
+import {
+  isLive,
+  paymentStepOf,
+  providerRefundsOf,
+  refundUnder,
+  resolveOf,
+} from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
 import { balanceAt, sameIn } from './resolve-covers.ts';
 import type { Covers } from './resolve-covers.ts';
-import { followsOwnCall, isPaidOutside, termsOf } from './resolve-terms.ts';
-import type { ResolveTerms } from './resolve-terms.ts';
+import { followsOwnCall, isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
+import type { ResolveTerms } from '../facts/resolve-terms.ts';
 
 export interface OutsidePayment {
   readonly amount: number;

@@ -1,8 +1,8 @@
 /** Which of the dashboard refunds' money pays no debt yet. */
-import { decidedPartOf } from './money-actions.ts';
-import { dashboardRefundsFor, isEnded, isLive, refundUnder } from './money-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './money-facts.ts';
-import type { ReportedRefund } from '../payment-contract.ts';
+import { decidedPartOf } from '../facts/money-actions.ts';
+import { dashboardRefundsFor, isEnded, isLive, refundUnder } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
 import { coversOf, restOf } from './resolve-covers.ts';
 
 /** A resolve that has taken effect becomes final once no attempt is in flight. */

@@ -1,5 +1,5 @@
 import type { Movement } from '../../domain/account/index.ts';
-import { createMovementStore } from '../../orders/store/movements.ts';
+import { createMovementStore } from '../../orders/store/movement-store.ts';
 import { createOrderPeriods } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { limitsOf, required } from '../../platform/config/config.ts';
