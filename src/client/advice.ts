@@ -1,10 +1,11 @@
 /** What the CLI and the console tell an operator to do. It follows the runbook in docs/operations.md. */
-import type { OrderMoney, ReturnedRefund } from '../domain/account/index.ts';
 import { isAddedStep } from '../domain/added-steps.ts';
 import type { Attention } from '../domain/attention.ts';
 import { rulesOutRefunds } from '../domain/dispute.ts';
 import { reportsOldAttempt } from '../domain/failures.ts';
 import { formatMoney } from '../domain/money.ts';
+import type { OrderMoney } from '../domain/money-words/money-statement.ts';
+import type { ReturnedRefund } from '../domain/payment-view.ts';
 import { reportsRejection } from '../domain/rejections.ts';
 import type { OrderDocument } from '../orders/documents.ts';
 import { shopNameOf } from './order.ts';

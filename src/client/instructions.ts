@@ -1,6 +1,6 @@
 /** What an operator does after a resolve. The CLI and the console show the same sentence. For money, that is a debt's `next`. */
-import { instructionOf, WAIT } from '../domain/account/index.ts';
 import type { Debt } from '../domain/account/index.ts';
+import { instructionOf, WAIT } from '../domain/money-words/debt-words.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.ts';
 import { shopNameOf } from './order.ts';
 

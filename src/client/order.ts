@@ -1,7 +1,7 @@
-import { isAuthorization } from '../domain/account/index.ts';
-import type { CancelCause } from '../domain/account/index.ts';
 import { declaredNameOf, isShopStep } from '../domain/added-steps.ts';
 import { formatMoney } from '../domain/money.ts';
+import type { CancelCause } from '../domain/money-gone.ts';
+import { isAuthorization } from '../domain/payment-steps.ts';
 import type { ActionDocument, OrderDocument, StepDocument } from '../orders/documents.ts';
 import { isFinal, isWaiting } from '../saga/model/index.ts';
 import type { Intervention, SagaStatus, StepRecord } from '../saga/model/index.ts';

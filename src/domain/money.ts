@@ -21,3 +21,6 @@ export function formatMoney(
   formats.set(name, format);
   return format.format(amount);
 }
+
+export const totalOf = (parts: readonly { readonly amount: number }[]): number =>
+  parts.reduce((sum, { amount }) => sum + amount, 0);

@@ -32,3 +32,7 @@ export const REFUND_STATUSES = ['pending', 'succeeded', 'failed'] as const;
 export type RefundStatus = (typeof REFUND_STATUSES)[number];
 
 export const REFUND_ORIGINS = ['api', 'provider'] as const;
+
+/** Whether a refund has succeeded, or still may. */
+export const isLive = ({ status }: { readonly status: RefundStatus }): boolean =>
+  status !== 'failed';

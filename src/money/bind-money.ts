@@ -1,24 +1,24 @@
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { limitsOf } from '../platform/config/config.ts';
-import type { Config } from '../platform/config/config.ts';
 import type { Orders } from '../orders/bind-orders.ts';
 import type { Refunds } from '../orders/bind-refunds.ts';
 import { createHeldCallStore } from '../orders/store/held-calls.ts';
 import { createRefundStore } from '../orders/store/refunds.ts';
-import { createCallGuard } from './operators/call-guard.ts';
-import type { CallGuard } from './operators/call-guard.ts';
+import { limitsOf } from '../platform/config/config.ts';
+import type { Config } from '../platform/config/config.ts';
 import { FEED_SECONDS, followChanges } from './mirror/change-feed.ts';
 import { createCommitCheck } from './mirror/commit-check.ts';
 import type { CommitCheck } from './mirror/commit-check.ts';
-import { createHeldResolves } from './operators/holds.ts';
-import type { HeldResolves } from './operators/holds.ts';
-import { createMoneyDecisions } from './operators/operator-decisions.ts';
-import type { MoneyDecisions } from './operators/operator-decisions.ts';
 import { createPaymentMirror } from './mirror/payment-mirror.ts';
 import type { PaymentMirror } from './mirror/payment-mirror.ts';
 import { createPaymentUpdates } from './mirror/payment-updates.ts';
 import type { PaymentUpdates } from './mirror/payment-updates.ts';
+import { createCallGuard } from './operators/call-guard.ts';
+import type { CallGuard } from './operators/call-guard.ts';
+import { createHeldResolves } from './operators/holds.ts';
+import type { HeldResolves } from './operators/holds.ts';
+import { createMoneyDecisions } from './operators/operator-decisions.ts';
+import type { MoneyDecisions } from './operators/operator-decisions.ts';
 
 interface MoneyDependencies {
   readonly config: Config;

@@ -1,10 +1,10 @@
 import type { Client } from '@temporalio/client';
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import { sagaMoneyStatement } from '../domain/account/index.ts';
 import { formatMoney } from '../domain/money.ts';
-import { mintOrderId } from '../domain/order-id.ts';
+import { sagaMoneyStatement } from '../domain/money-words/money-statement.ts';
 import type { Order } from '../domain/order.ts';
+import { mintOrderId } from '../domain/order-id.ts';
 import { limitsOf } from '../platform/config/config.ts';
 import type { Config } from '../platform/config/config.ts';
 import { addAttributes, inSpan, ORDER_ID_SPAN_ATTRIBUTE } from '../platform/tracing/tracing.ts';

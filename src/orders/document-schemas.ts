@@ -3,9 +3,9 @@
  * derive from them.
  */
 import { Type } from 'typebox';
-import { CANCEL_CAUSES } from '../domain/account/index.ts';
 import { ATTENTION_VALUES } from '../domain/attention.ts';
 import type { Attention } from '../domain/attention.ts';
+import { CANCEL_CAUSES } from '../domain/money-gone.ts';
 import type { NextAction } from '../domain/payment.ts';
 import { REFUND_ORIGINS, REFUND_STATUSES } from '../domain/refund.ts';
 import type { StepState } from '../saga/model/index.ts';

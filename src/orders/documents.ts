@@ -1,15 +1,14 @@
 /** Orders as clients see them: in responses, in event streams and in webhooks. */
 import {
   amountCapturedOf,
-  compensationOutcomeOf,
   disputeHistoryOf,
   isPaidOutside,
-  resolveOf,
-  returnedRefundsIn,
   termsOf,
 } from '../domain/account/index.ts';
 import type { Debt, Hold, Settlement } from '../domain/account/index.ts';
 import { isShopStep, ORDER_REJECTED } from '../domain/added-steps.ts';
+import { compensationOutcomeOf, resolveOf } from '../domain/payment-steps.ts';
+import { returnedRefundsIn } from '../domain/payment-view.ts';
 import { isWaiting } from '../saga/model/index.ts';
 import type { Intervention, StepRecord } from '../saga/model/index.ts';
 import type { OrderSchema, RefundSchema, StepSchema } from './document-schemas.ts';

@@ -1,16 +1,12 @@
 /** Refunds as clients see them. */
-import {
-  failureCodeOf,
-  isLive,
-  outsideRefund,
-  paymentWarning,
-  providerRefundsOf,
-  totalOf,
-  warningOf,
-} from '../domain/account/index.ts';
+import { outsideRefund, providerRefundsOf } from '../domain/account/index.ts';
 import type { Debt, OtherRefund, SettledRefund } from '../domain/account/index.ts';
-import { formatMoney } from '../domain/money.ts';
+import { formatMoney, totalOf } from '../domain/money.ts';
+import { warningOf } from '../domain/money-words/debt-words.ts';
+import { paymentWarning } from '../domain/money-words/money-statement.ts';
 import type { ReportedRefund } from '../domain/payment-contract.ts';
+import { failureCodeOf } from '../domain/payment-view.ts';
+import { isLive } from '../domain/refund.ts';
 import { pendingSteps, withNotes } from '../saga/model/index.ts';
 import { refundSaga } from '../workflows/refund-saga.ts';
 import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.ts';

@@ -1,5 +1,5 @@
-import { compensationOutcomeOf, paymentStepOf } from '../domain/account/index.ts';
 import { declaredNameOf, isAddedStep, isShopStep } from '../domain/added-steps.ts';
+import { compensationOutcomeOf, paymentStepOf } from '../domain/payment-steps.ts';
 import { isWaiting, pendingSteps, withNotes } from '../saga/model/index.ts';
 import type { StepRecord } from '../saga/model/index.ts';
 import type { SagaRow } from '../saga/postgres/index.ts';

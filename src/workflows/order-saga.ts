@@ -1,5 +1,4 @@
 import type { Activities } from '../activities/index.ts';
-import { isOnlyAuthorized, sagaMoneyStatement } from '../domain/account/index.ts';
 import {
   declaredNameOf,
   DEFAULT_STEP_WAIT_SECONDS,
@@ -7,8 +6,10 @@ import {
 } from '../domain/added-steps.ts';
 import { FAILURES } from '../domain/failures.ts';
 import { formatMoney } from '../domain/money.ts';
+import { sagaMoneyStatement } from '../domain/money-words/money-statement.ts';
 import { itemsInWords, ORDER_ID_ATTRIBUTE, ORDER_STATUS_ATTRIBUTE } from '../domain/order.ts';
 import type { Order } from '../domain/order.ts';
+import { isOnlyAuthorized } from '../domain/payment-steps.ts';
 import { defineSaga, stepKeys } from '../saga/model/index.ts';
 import type { StepLabels, StepRecord } from '../saga/model/index.ts';
 import type { Saga, TypedSaga } from '../saga/workflow/index.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { whyStuck } from '../../src/client/advice.ts';
+import type { Debt } from '../../src/domain/account/index.ts';
 import { HELD_BECAUSE } from '../../src/domain/failures.ts';
+import { instructionOf } from '../../src/domain/money-words/debt-words.ts';
 import { compensationInstruction, refundInstruction } from '../../src/client/instructions.ts';
 import { shopNameOf } from '../../src/client/order.ts';
-import { instructionOf } from '../../src/domain/account/index.ts';
-import type { Debt } from '../../src/domain/account/index.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../src/orders/documents.ts';
 
 const RESOLVE = { action: 'resolve', who: 'ada', why: 'x', at: '2026-01-02T00:00:00Z' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Debt } from '../../src/domain/account/debts/debt.ts';
-import { totalOf } from '../../src/domain/account/facts/order-facts.ts';
+import { totalOf } from '../../src/domain/money.ts';
 import {
   follow,
   forStories,

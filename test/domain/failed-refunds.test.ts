@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { failedRefundsOf } from '../../src/domain/account/debts/failed-refunds.ts';
-import { withView } from '../../src/domain/account/facts/order-facts.ts';
+import { withView } from '../../src/domain/account/facts/payment-record.ts';
 import { Story } from './money-story.ts';
 
 /** What each failed refund still owes, by its ID. The charge is 3,000. */

@@ -1,9 +1,9 @@
 /** Generated stories of one order's money. */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { amountDisputed, rulesOutRefunds } from '../../src/domain/dispute.ts';
 import type { Debt, DebtAction } from '../../src/domain/account/debts/debt.ts';
-import { isLive } from '../../src/domain/account/facts/order-facts.ts';
+import { amountDisputed, rulesOutRefunds } from '../../src/domain/dispute.ts';
+import { isLive } from '../../src/domain/refund.ts';
 import { CHARGE, Story } from './money-story.ts';
 
 /** How many stories each property of money gets. The suite `release` asks for more. */

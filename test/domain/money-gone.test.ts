@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { whyMoneyIsGone } from '../../src/domain/account/facts/money-gone.ts';
+import { whyMoneyIsGone } from '../../src/domain/money-gone.ts';
 import { Story } from './money-story.ts';
 
 describe('the money of an open order of 3000', () => {

@@ -1,28 +1,26 @@
 /** One order's money without a database. Each event changes the stored facts as the product's own writes would. */
 import { accountOf } from '../../src/domain/account/account.ts';
 import type { Account } from '../../src/domain/account/account.ts';
-import type { Debt } from '../../src/domain/account/debts/debt.ts';
 import {
   dueOfResolve,
   duesOfRefunds,
   termsWith,
 } from '../../src/domain/account/allocation/held-resolves.ts';
 import type { Due } from '../../src/domain/account/allocation/held-resolves.ts';
+import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
+import type { Money } from '../../src/domain/account/allocation/order-money.ts';
+import { whyOwedAgain } from '../../src/domain/account/allocation/resolve-covers.ts';
+import type { Debt } from '../../src/domain/account/debts/debt.ts';
 import type { MoneyAction } from '../../src/domain/account/facts/money-actions.ts';
-import { hasCompensationEnded, withView } from '../../src/domain/account/facts/order-facts.ts';
-import type {
-  Hold,
-  OrderFacts,
-  PaymentRecord,
-} from '../../src/domain/account/facts/order-facts.ts';
+import { hasCompensationEnded } from '../../src/domain/account/facts/order-facts.ts';
+import type { Hold, OrderFacts } from '../../src/domain/account/facts/order-facts.ts';
+import { withView } from '../../src/domain/account/facts/payment-record.ts';
+import type { PaymentRecord } from '../../src/domain/account/facts/payment-record.ts';
+import type { ResolveTerms } from '../../src/domain/account/facts/resolve-terms.ts';
 import type { EndedRefund, Movement } from '../../src/domain/account/movements/movement.ts';
 import { movementsOf } from '../../src/domain/account/movements/movements.ts';
 import type { DisputeChange } from '../../src/domain/account/movements/movements.ts';
-import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
-import type { Money } from '../../src/domain/account/allocation/order-money.ts';
 import type { PaymentView, ReportedRefund } from '../../src/domain/payment-contract.ts';
-import { whyOwedAgain } from '../../src/domain/account/allocation/resolve-covers.ts';
-import type { ResolveTerms } from '../../src/domain/account/facts/resolve-terms.ts';
 import type { Intervention, StepRecord } from '../../src/saga/model/index.ts';
 
 export const CHARGE = 3_000;

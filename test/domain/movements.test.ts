@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { totalOf } from '../../src/domain/account/facts/order-facts.ts';
 import type { Movement } from '../../src/domain/account/movements/movement.ts';
 import { movementsOf } from '../../src/domain/account/movements/movements.ts';
 import type { ChargedOrder } from '../../src/domain/account/movements/movements.ts';
-import { amountsOfView, netOf } from '../../src/domain/payment-view.ts';
 import { rulesOutRefunds } from '../../src/domain/dispute.ts';
+import { totalOf } from '../../src/domain/money.ts';
+import { amountsOfView, netOf } from '../../src/domain/payment-view.ts';
 import type { StepRecord } from '../../src/saga/model/index.ts';
 import { forStories, MISCHIEF, nthOf, pick, WORLD } from './generated-stories.ts';
 import type { Event, Shop } from './generated-stories.ts';

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { amountDisputed } from '../../src/domain/dispute.ts';
-import { isLive, totalOf, withView } from '../../src/domain/account/facts/order-facts.ts';
-import type { OwnRefund, PaymentRecord } from '../../src/domain/account/facts/order-facts.ts';
 import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
 import type { Money } from '../../src/domain/account/allocation/order-money.ts';
+import type { OwnRefund } from '../../src/domain/account/facts/order-facts.ts';
+import { withView } from '../../src/domain/account/facts/payment-record.ts';
+import type { PaymentRecord } from '../../src/domain/account/facts/payment-record.ts';
 import { termsOf } from '../../src/domain/account/facts/resolve-terms.ts';
+import { amountDisputed } from '../../src/domain/dispute.ts';
+import { totalOf } from '../../src/domain/money.ts';
+import { isLive } from '../../src/domain/refund.ts';
 import { MONEY_RUNS, MONEY_TIMEOUT_MS } from './generated-stories.ts';
 import { CHARGE, Story } from './money-story.ts';
 

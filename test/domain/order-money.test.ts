@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { withView } from '../../src/domain/account/facts/order-facts.ts';
 import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
 import type { Money } from '../../src/domain/account/allocation/order-money.ts';
 import { unpaidResolvesOf } from '../../src/domain/account/checks/unpaid-resolves.ts';
+import { withView } from '../../src/domain/account/facts/payment-record.ts';
 import { Story } from './money-story.ts';
 
 /**

@@ -695,7 +695,9 @@ describe('the payment mirror of an order of ¥1,000', () => {
         refundStore: createRefundStore(pool),
         calls: createHeldCallStore(pool, false),
         logger: LOGGER,
-      } as Parameters<typeof createHeldResolves>[0]);
+        orders: undefined as never,
+        refunds: undefined as never,
+      });
       const call = { orderId: id, sagaId };
       assert.equal((await read(id)).amountKept, 600);
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { paymentStepOf } from '../../src/domain/account/facts/order-facts.ts';
 import type { Order } from '../../src/domain/order.ts';
+import { paymentStepOf } from '../../src/domain/payment-steps.ts';
 import { pendingSteps } from '../../src/saga/common/index.ts';
 import type { SagaStart, StepRecord } from '../../src/saga/common/index.ts';
 import { orderSaga } from '../../src/workflows/order-saga.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { paymentStepOf } from '../../src/domain/account/facts/order-facts.ts';
+import { paymentStepOf } from '../../src/domain/payment-steps.ts';
 import {
   DONE,
   endOf,

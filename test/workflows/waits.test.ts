@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ApplicationFailure } from '@temporalio/common';
-import { paymentStepOf } from '../../src/domain/account/facts/order-facts.ts';
+import { paymentStepOf } from '../../src/domain/payment-steps.ts';
 import {
   DONE,
   endOf,

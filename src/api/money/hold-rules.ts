@@ -1,15 +1,15 @@
 /** How retries, resolves and withdrawals treat a hold. The routes of orders and of refunds share this. */
 import { termsFor, termsWith } from '../../domain/account/index.ts';
 import type { Hold } from '../../domain/account/index.ts';
+import type { LockedCall, Placement, Resolver } from '../../money/operators/holds.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
-import type { LockedCall, Placement, Resolver } from '../../money/operators/holds.ts';
 import type { MoneyCall } from '../../orders/store/held-calls.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import type { SagaRow } from '../../saga/postgres/index.ts';
 import { isRepeat } from '../../saga/internal/index.ts';
 import { succeedsInTime } from '../../saga/internal/temporal.ts';
+import type { SagaRow } from '../../saga/postgres/index.ts';
 import type { RouteContext } from '../routes/context.ts';
 import { amountPaidOutside } from './resolve-rules.ts';
 import type { Outside } from './resolve-rules.ts';

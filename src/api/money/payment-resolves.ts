@@ -1,7 +1,7 @@
 /** What a resolve of an order's payment does. */
 import type { Static } from 'typebox';
-import { paymentStepOf, resolveOf } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
+import { paymentStepOf, resolveOf } from '../../domain/payment-steps.ts';
 import type { Resolver } from '../../money/operators/holds.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';

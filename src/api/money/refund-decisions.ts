@@ -1,6 +1,6 @@
 /** How an operator withdraws a refund, or says what has paid a failed one. */
-import { instructionOf } from '../../domain/account/index.ts';
 import type { Debt, Part } from '../../domain/account/index.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { NewMoneyAction } from '../../orders/store/money-action-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';

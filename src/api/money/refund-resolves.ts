@@ -1,13 +1,13 @@
 /** What a resolve of a refund does. */
-import { resolveOf } from '../../domain/account/index.ts';
-import type { RefundDocument } from '../../orders/documents.ts';
+import { resolveOf } from '../../domain/payment-steps.ts';
 import type { Resolver } from '../../money/operators/holds.ts';
+import type { RefundDocument } from '../../orders/documents.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { moneyStepOf } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import { isFinal, isSettled } from '../../saga/model/index.ts';
 import { targetOf } from '../../saga/internal/index.ts';
+import { isFinal, isSettled } from '../../saga/model/index.ts';
 import { API_PROBLEMS } from '../problems.ts';
 import type { RouteContext } from '../routes/context.ts';
 import { holdForResolve, recallHistories } from './hold-rules.ts';

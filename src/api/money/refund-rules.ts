@@ -1,8 +1,8 @@
 /** What a refund request means for an order, and whether it may start. */
-import { instructionOf } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { areSameUnits, withoutUnits } from '../../domain/items.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import { itemsInWords } from '../../domain/order.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import { returnsGoods } from '../../domain/refund.ts';

@@ -1,7 +1,9 @@
 /** When a resolve of money may have `paidOutside`. The account decides, and this says why. */
-import { instructionOf, paymentWarning, providerRefundsOf } from '../../domain/account/index.ts';
+import { providerRefundsOf } from '../../domain/account/index.ts';
 import type { Debt, Due } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
+import { paymentWarning } from '../../domain/money-words/money-statement.ts';
 import { partialCaptureAdvice } from '../../domain/partial-capture.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';

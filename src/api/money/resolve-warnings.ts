@@ -1,6 +1,7 @@
 /** What the operator of a resolve must know before they pay. */
-import { isPaidOutside, resolverInstructionOf, warningOf } from '../../domain/account/index.ts';
+import { isPaidOutside } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
+import { resolverInstructionOf, warningOf } from '../../domain/money-words/debt-words.ts';
 import type { Intervention } from '../../saga/model/index.ts';
 import { isOwn } from './hold-rules.ts';
 import type { CallRequest } from './hold-rules.ts';

@@ -1,6 +1,8 @@
 import { Type } from 'typebox';
-import { instructionOf, isDashboardRefund, providerRefundsOf } from '../../domain/account/index.ts';
+import { providerRefundsOf } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
+import { isDashboardRefund } from '../../domain/payment-view.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';

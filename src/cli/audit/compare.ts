@@ -1,8 +1,8 @@
 /** Runs `explain`'s comparison on a page of orders. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { amountsOfView } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { amountsOfView } from '../../domain/payment-view.ts';
 import { detailsOf } from '../../orders/steps.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { contradictionsIn, MAX_READS, REREAD_AFTER_MS } from '../evidence/contradictions.ts';

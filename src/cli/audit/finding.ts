@@ -1,5 +1,5 @@
-import { netOf } from '../../domain/account/index.ts';
-import type { Amounts } from '../../domain/account/index.ts';
+import { netOf } from '../../domain/payment-view.ts';
+import type { Amounts } from '../../domain/payment-view.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { CsvColumns } from './csv.ts';
 

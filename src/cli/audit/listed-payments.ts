@@ -1,12 +1,11 @@
 /** The provider's payments of a period. One call lists a hundred, where a read of one charge costs two calls. */
 import type { Static } from 'typebox';
 import { Compile } from 'typebox/compile';
-import { netOf } from '../../domain/account/index.ts';
-import type { Amounts } from '../../domain/account/index.ts';
 import { amountDisputed } from '../../domain/dispute.ts';
 import { formatMoney } from '../../domain/money.ts';
-import { TotalsPageSchema } from '../../domain/payment-contract.ts';
-import type { TotalsSchema } from '../../domain/payment-contract.ts';
+import { TotalsPageSchema, TotalsSchema } from '../../domain/payment-contract.ts';
+import { netOf } from '../../domain/payment-view.ts';
+import type { Amounts } from '../../domain/payment-view.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { unreadable } from '../read-from.ts';
 import type { Finding } from './finding.ts';

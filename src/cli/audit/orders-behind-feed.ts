@@ -1,8 +1,8 @@
 /** Follows the change feed from where the workers are, so that the choice of orders does not depend on the mirror under audit. */
 import { isDeepStrictEqual } from 'node:util';
-import { sameIn } from '../../domain/account/index.ts';
 import { isOrderId } from '../../domain/order-id.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
+import { sameIn } from '../../domain/payment-view.ts';
 import type { PeriodFilter } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { changesOf } from '../../platform/downstream/charges.ts';

@@ -1,5 +1,5 @@
-import { netOf } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { netOf } from '../../domain/payment-view.ts';
 import type { CommandFailure } from '../exit-codes.ts';
 import { plain, table } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';

@@ -1,6 +1,6 @@
 import { unpaidResolvesOf, wasDisputed } from '../../domain/account/index.ts';
-import type { Amounts } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import type { Amounts } from '../../domain/payment-view.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { Evidence } from '../evidence/evidence.ts';
 import { ASK, currentRecord } from '../evidence/return-contradictions.ts';

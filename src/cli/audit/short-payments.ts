@@ -1,6 +1,6 @@
 /** Finds the orders whose charge the provider's own list does not bear out. The payment service may answer from its database. */
-import { isKnownCharged, paymentStepOf } from '../../domain/account/index.ts';
 import { mintedAtMs } from '../../domain/order-id.ts';
+import { isKnownCharged, paymentStepOf } from '../../domain/payment-steps.ts';
 import { detailsOf } from '../../orders/steps.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { Period } from '../../util/moment.ts';

@@ -1,8 +1,8 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import type { Amounts } from '../../domain/account/index.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
+import type { Amounts } from '../../domain/payment-view.ts';
 import type { RecordEvidence } from '../../orders/store/order-evidence.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';

@@ -1,4 +1,5 @@
-import { readOf, returnedRefundsIn, withView } from '../../domain/account/index.ts';
+import { readOf, withView } from '../../domain/account/index.ts';
+import { returnedRefundsIn } from '../../domain/payment-view.ts';
 import { withPayment } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';

@@ -2,21 +2,20 @@
 import {
   coversOf,
   dashboardRefundsSince,
-  isDashboardRefund,
-  isLive,
   isPaidOutside,
   resolvedOf,
   restOf,
-  sameIn,
   termsOf,
   totalByOperator,
-  totalOf,
   viewAt,
   withView,
 } from '../../domain/account/index.ts';
 import type { Cover, PaymentRecord, Resolved } from '../../domain/account/index.ts';
 import { amountDisputed } from '../../domain/dispute.ts';
+import { totalOf } from '../../domain/money.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
+import { isDashboardRefund, sameIn } from '../../domain/payment-view.ts';
+import { isLive } from '../../domain/refund.ts';
 import { documentOfReported } from '../../orders/refund-documents.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import { entriesOf, totalOf as totalInLedger } from './evidence.ts';

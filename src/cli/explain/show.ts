@@ -1,9 +1,9 @@
 import { moneyAdvice } from '../../client/advice.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import { actionOf, money, stateOf, verbsOf } from '../../client/order.ts';
-import { moneyStatement } from '../../domain/account/index.ts';
 import { isAddedStep } from '../../domain/added-steps.ts';
 import { unitsInWords } from '../../domain/items.ts';
+import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { returnsGoods } from '../../domain/refund.ts';
 import { documentOfAction, documentOfRow, documentOfStep } from '../../orders/documents.ts';
 import type { StepDocument } from '../../orders/documents.ts';

@@ -1,6 +1,6 @@
 /** An order's account as text: what operators have said about its money, and why it may be overpaid. */
 import { actorOf, money } from '../../client/order.ts';
-import { overpaidWords } from '../../domain/account/index.ts';
+import { overpaidWords } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument, StepDocument } from '../../orders/documents.ts';
 
 type MoneyAction = NonNullable<OrderDocument['moneyActions']>[number];

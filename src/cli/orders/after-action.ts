@@ -2,7 +2,7 @@
 import { resolvesOf } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import { pause } from '../../client/timing.ts';
-import { instructionOf, resolverInstructionOf, WAIT } from '../../domain/account/index.ts';
+import { instructionOf, resolverInstructionOf, WAIT } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument, StepDocument } from '../../orders/documents.ts';
 import { plain } from '../terminal.ts';
 import { factsOf, unlessFailed } from './reads.ts';

@@ -1,6 +1,6 @@
 /** `ops withdraw-refund`, `ops decide-refund` and `ops acknowledge`. */
 import { orderPath } from '../../client/paths.ts';
-import { instructionOf } from '../../domain/account/index.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';

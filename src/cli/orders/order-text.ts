@@ -16,7 +16,7 @@ import {
   stateOf,
   STATUS_WORDS,
 } from '../../client/order.ts';
-import { moneyStatement } from '../../domain/account/index.ts';
+import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import type { NextAction } from '../../domain/payment.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
 import { waitingStepOf } from '../../orders/steps.ts';

@@ -1,8 +1,8 @@
 import { whyStuck } from '../../client/advice.ts';
 import { hasResolve, refundInstruction } from '../../client/instructions.ts';
 import { actionOf, actorOf, money } from '../../client/order.ts';
-import { instructionOf } from '../../domain/account/index.ts';
 import { unitsInWords } from '../../domain/items.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
 import { plain, table } from '../terminal.ts';
 import type { Terminal } from '../terminal.ts';

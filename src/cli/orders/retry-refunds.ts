@@ -1,6 +1,6 @@
 import { hasResolve } from '../../client/instructions.ts';
 import { slugOf } from '../../client/errors.ts';
-import { instructionOf } from '../../domain/account/index.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';

@@ -1,8 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { actorOf } from '../../client/order.ts';
-import { instructionOf, laterRefundsWords, moneyStatement } from '../../domain/account/index.ts';
 import type { DebtAction } from '../../domain/account/index.ts';
+import { instructionOf, laterRefundsWords } from '../../domain/money-words/debt-words.ts';
+import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { shopOf } from '../shop.ts';
 import { currentOf, lastResolveOf } from './calls.ts';
 import type { Call } from './calls.ts';

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
-import { moneyStatement } from '../../domain/account/index.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
+import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { Failure } from '../labels.tsx';
 import { pressOnce, SendButton } from '../send-button.tsx';
 import { failureText } from './failure-text.ts';

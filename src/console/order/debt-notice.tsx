@@ -1,8 +1,8 @@
 /** One debt of an order: its `next` in words, and a button for each of its `actions`. */
 import { whyStuck } from '../../client/advice.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
-import { instructionOf } from '../../domain/account/index.ts';
 import type { Debt, DebtAction, Next } from '../../domain/account/index.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import { lastResolveOf, refundWords } from './calls.ts';
 import type { DebtCall } from './calls.ts';
 import { Resolver } from './instruction-notices.tsx';

@@ -1,8 +1,8 @@
 /** What has happened to an order's money at the provider, and what to do about it. */
 import { disputeAdvice, duplicateAdvice, returnedAdvice } from '../../client/advice.ts';
-import { overpaidWords } from '../../domain/account/index.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { overpaidWords } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument } from '../documents.ts';
 import { Folded, Verbatim } from '../labels.tsx';
 import { reasonText } from './timeline.ts';

@@ -1,7 +1,7 @@
 /** Asks how a new refund relates to the refunds that the order still owes. No answer is the default. */
-import { instructionOf } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument } from '../documents.ts';
 
 /** A cancelled order's payment is left out, because any new refund pays that. */

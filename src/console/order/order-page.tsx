@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { isOverdue } from '../../client/order.ts';
-import { moneyStatement } from '../../domain/account/index.ts';
 import type { DebtAction } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { Failure, Status } from '../labels.tsx';
 import { canOperate, tokenOf } from '../tokens.tsx';
 import type { Tokens } from '../tokens.tsx';

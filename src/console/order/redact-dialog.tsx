@@ -1,4 +1,4 @@
-import { instructionOf } from '../../domain/account/index.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import { isFinal } from '../../saga/model/index.ts';
 import { shopOf } from '../shop.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';

@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
-import { moneyStatement } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { toMinorUnits } from '../amount.ts';
 import { newKey, shopOf } from '../shop.ts';
 import { AmountField } from './amount-field.tsx';

@@ -1,9 +1,9 @@
 /** The actions `resolve` and `pay-outside`. */
 import { useState } from 'preact/hooks';
 import { BEFORE_RESOLVE } from '../../client/advice.ts';
-import { resolverInstructionOf } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { resolverInstructionOf } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument } from '../documents.ts';
 import { CallDialog, HoldWarning, liftField, shownCall } from './call-dialog.tsx';
 import type { CallDialogProps } from './call-dialog.tsx';

@@ -1,5 +1,5 @@
-import { instructionOf } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import { CallDialog, HoldWarning, liftField, shownCall } from './call-dialog.tsx';
 import type { CallDialogProps } from './call-dialog.tsx';
 import { currentOf, openRetryOf, refundWords } from './calls.ts';

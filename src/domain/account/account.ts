@@ -5,21 +5,24 @@
  * provider's refund, a dispute, or money that is sent outside. A payment pays a debt only if the debt's own call made it,
  * or an operator says so. Any other payment raises a question.
  */
-import { booksOf } from './debts/instructions.ts';
-import type { Books } from './debts/instructions.ts';
-import type { Debt } from './debts/debt.ts';
-import { debtOfFailed, debtOfWithdrawn } from './debts/failed-debts.ts';
-import { failedRefundsOf } from './debts/failed-refunds.ts';
-import type { AnyRefund, FailedRefund } from './debts/failed-refunds.ts';
+import { isLive } from '../refund.ts';
 import { refundsThatStop } from './allocation/allocate.ts';
-import type { Overpayment } from './facts/money-actions.ts';
-import { isEnded, isLive } from './facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from './facts/order-facts.ts';
 import { moneyOf } from './allocation/order-money.ts';
 import type { Money } from './allocation/order-money.ts';
 import { overpaymentsOf } from './checks/overpaid.ts';
+import type { Debt } from './debts/debt.ts';
+import { debtOfFailed, debtOfWithdrawn } from './debts/failed-debts.ts';
+import { failedRefundsOf } from './debts/failed-refunds.ts';
+import type { FailedRefund } from './debts/failed-refunds.ts';
+import { booksOf } from './debts/instructions.ts';
+import type { Books } from './debts/instructions.ts';
 import { debtOfPayment } from './debts/payment-debt.ts';
+import type { AnyRefund } from './debts/refund-attempts.ts';
 import { debtOfRefund } from './debts/refund-debts.ts';
+import type { Overpayment } from './facts/money-actions.ts';
+import { isEnded } from './facts/order-facts.ts';
+import type { OrderFacts, OwnRefund } from './facts/order-facts.ts';
+import type { PaymentRecord } from './facts/payment-record.ts';
 
 export interface Account {
   readonly money: Money;

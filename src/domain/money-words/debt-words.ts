@@ -1,8 +1,7 @@
 /** Puts a debt's `next` into words, for the CLI, the console and a document's `warning`. It works out no amount. */
+import type { Debt, Doubt, Next, Overpayment } from '../account/index.ts';
 import { formatMoney } from '../money.ts';
 import { partialCaptureAdvice } from '../partial-capture.ts';
-import type { Debt, Doubt, Next } from '../account/debts/debt.ts';
-import type { Overpayment } from '../account/facts/money-actions.ts';
 
 type NextTo<Do extends Next['do']> = Extract<Next, { do: Do }>;
 type Format = (amount: number) => string;

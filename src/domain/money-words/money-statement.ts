@@ -1,25 +1,19 @@
 import type { SagaStatus, StepRecord } from '../../saga/model/index.ts';
+import type { Debt } from '../account/index.ts';
 import { isAddedStep } from '../added-steps.ts';
 import { rulesOutRefunds } from '../dispute.ts';
-import type { Debt } from '../account/debts/debt.ts';
-import { totalOf } from '../account/facts/order-facts.ts';
-import { formatMoney } from '../money.ts';
+import { formatMoney, totalOf } from '../money.ts';
 import type { Order } from '../order.ts';
 import type { OrderDispute } from '../payment-contract.ts';
+import { compensationOutcomeOf, isAuthorization, paymentOf } from '../payment-steps.ts';
+import type { PaymentStep, StepCall } from '../payment-steps.ts';
+import type { ReturnedRefund } from '../payment-view.ts';
 import type { RefundStatus } from '../refund.ts';
-import type { ReturnedRefund } from '../account/returned-refunds.ts';
-
-type Call = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
 
 interface RefundMoney {
   readonly status: RefundStatus;
   readonly amount: number;
   readonly pendingReason?: string | null;
-}
-
-interface Step extends Call, Pick<StepRecord, 'compensationState'> {
-  /** `refunded` or `voided`. Some stored orders do not have it. */
-  readonly compensationOutcome?: string | undefined;
 }
 
 /** The fields of an order document that say where its money is. */
@@ -36,11 +30,8 @@ export interface OrderMoney {
   readonly amountCaptured?: number | undefined;
   readonly returnedRefunds?: readonly ReturnedRefund[];
   readonly currency: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PaymentStep[];
 }
-
-/** What the forward steps did, before any compensation. */
-type Payment = 'charged' | 'authorized' | 'declined' | 'not started' | 'open';
 
 const UNKNOWN = 'outcome unknown: check the provider';
 
@@ -183,7 +174,7 @@ function stepStatement(order: OrderMoney): string {
   return `Payment of ${amount} ${isWaiting ? 'pending' : 'in progress'}`;
 }
 
-const isRunningAddedStep = ({ name, state }: Call): boolean =>
+const isRunningAddedStep = ({ name, state }: StepCall): boolean =>
   state === 'running' && isAddedStep(name);
 
 /** The same statement from a saga's own steps, for the Web UI and the log. */
@@ -194,7 +185,7 @@ export function sagaMoneyStatement(
   const payment = records.find(({ name }) => name === 'payment');
   // Unlike a row's steps, these do not lag.
   if (payment?.state === 'pending' && payment.compensationState === 'none') return 'Not charged';
-  const steps = records.map((step): Step => {
+  const steps = records.map((step): PaymentStep => {
     // A declined call is compensated only if an earlier attempt may still arrive.
     const isUnsure =
       step === payment &&
@@ -208,28 +199,6 @@ export function sagaMoneyStatement(
   });
   return moneyStatement({ status: 'processing', amount, currency, steps });
 }
-
-/** `refunded`, `released` or `voided`, also if the service reported a repeated call. */
-export function compensationOutcomeOf({ details }: StepRecord): string | undefined {
-  const outcome = details?.['outcome'];
-  return typeof outcome === 'string' ? outcome.replace(/^already-/, '') : undefined;
-}
-
-/** Whether the payment is an authorization that no capture can have turned into a charge. */
-export const isOnlyAuthorized = (steps: readonly Call[]): boolean =>
-  steps.some(
-    ({ name, state }) => name === 'capture' && (state === 'pending' || state === 'refused'),
-  );
-
-/** Whether the payment is only an authorization, so that its compensation releases it and refunds nothing. */
-export function isAuthorization(steps: readonly Step[]): boolean {
-  const capture = steps.find(({ name }) => name === 'capture');
-  const outcome = steps.find(({ name }) => name === 'payment')?.compensationOutcome;
-  if (capture === undefined || outcome === 'refunded') return false;
-  return outcome === 'voided' || isOnlyAuthorized(steps);
-}
-
-export const isKnownCharged = (steps: readonly Step[]): boolean => paymentOf(steps) === 'charged';
 
 function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]): string {
   const money = (amount: number): string => formatMoney(amount, order.currency);
@@ -252,18 +221,7 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
   ].join(', ');
 }
 
-/** With manual capture, the step `payment` only authorizes, and the step `capture` charges. */
-function paymentOf(steps: readonly Step[]): Payment {
-  const stateOf = (step: string) => steps.find(({ name }) => name === step)?.state;
-  const [payment, capture] = [stateOf('payment'), stateOf('capture')];
-  if (payment === 'refused') return 'declined';
-  if (payment === 'pending') return 'not started';
-  if (payment !== 'done') return 'open';
-  if (capture === undefined || capture === 'done') return 'charged';
-  return capture === 'pending' || capture === 'refused' ? 'authorized' : 'open';
-}
-
-function compensationText(steps: readonly Step[], amount: string): string {
+function compensationText(steps: readonly PaymentStep[], amount: string): string {
   const payment = paymentOf(steps);
   if (isAuthorization(steps)) {
     return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the hold`;

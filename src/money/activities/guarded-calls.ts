@@ -1,11 +1,11 @@
 import { activityInfo, ApplicationFailure, log } from '@temporalio/activity';
 import type { Activities } from '../../activities/index.ts';
-import type { CallGuard, Stop } from '../operators/call-guard.ts';
 import type { MoneyCall } from '../../orders/store/held-calls.ts';
 import { refundIdOfKey } from '../../orders/store/refund-rows.ts';
 import { isPending } from '../../saga/model/index.ts';
 import type { StepAttempt } from '../../saga/model/index.ts';
 import { within } from '../../util/within.ts';
+import type { CallGuard, Stop } from '../operators/call-guard.ts';
 
 /** The attempt's result must reach Temporal in time. A slower write goes on by itself. */
 const NOTE_WAIT_MS = 200;

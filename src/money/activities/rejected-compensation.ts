@@ -1,8 +1,8 @@
 import { ApplicationFailure } from '@temporalio/activity';
 import type { Activities } from '../../activities/index.ts';
 import { FAILURES } from '../../domain/failures.ts';
-import type { BoundMoney } from '../bind-money.ts';
 import { within } from '../../util/within.ts';
+import type { BoundMoney } from '../bind-money.ts';
 
 /** The share of an attempt's remaining time that the read may take. The rejection must still be reported in time. */
 const READ_SHARE = 0.5;

@@ -1,11 +1,11 @@
 /** Reads the payments that the payment service lists as changed, so that a lost notification is only a delay. */
 import type { FastifyBaseLogger } from 'fastify';
 import { isOrderId } from '../../domain/order-id.ts';
+import type { DueRead, PaymentStore } from '../../orders/store/payments.ts';
 import type { Service } from '../../platform/config/config.ts';
 import { readChanges } from '../../platform/downstream/charges.ts';
 import type { Leases } from '../../saga/internal/index.ts';
 import { keepDoing } from '../../util/keep-doing.ts';
-import type { DueRead, PaymentStore } from '../../orders/store/payments.ts';
 import type { PaymentUpdates } from './payment-updates.ts';
 
 /** The service answers from its own database, and limits how often it asks its provider. */

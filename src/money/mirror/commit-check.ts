@@ -1,21 +1,18 @@
 /** Reads a slow order's payment before its commit, because the notification of a refund or a dispute can be lost. */
 import type { FastifyBaseLogger } from 'fastify';
-import {
-  isUntouched,
-  paymentStepOf,
-  readOf,
-  whyMoneyIsGone,
-  withView,
-} from '../../domain/account/index.ts';
+import { readOf, withView } from '../../domain/account/index.ts';
+import { whyMoneyIsGone } from '../../domain/money-gone.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
-import type { Service } from '../../platform/config/config.ts';
-import { nowAfter } from '../../saga/internal/index.ts';
-import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';
+import { paymentStepOf } from '../../domain/payment-steps.ts';
+import { isUntouched } from '../../domain/payment-view.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import { readPayment } from '../../orders/read-payment.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { MirrorState } from '../../orders/store/payments.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import type { Service } from '../../platform/config/config.ts';
+import { nowAfter } from '../../saga/internal/index.ts';
+import type { Limits, StepExecution, StepRecord } from '../../saga/model/index.ts';
 import type { PaymentMirror } from './payment-mirror.ts';
 
 /** People do not refund or dispute a payment this soon, so a quick order needs no read. */

@@ -1,6 +1,7 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { isLive, refundsToJoin } from '../../domain/account/index.ts';
+import { refundsToJoin } from '../../domain/account/index.ts';
 import type { OtherRefund } from '../../domain/account/index.ts';
+import { isLive } from '../../domain/refund.ts';
 import { documentOfRow } from '../../orders/documents.ts';
 import type { OrderDocument, RefundDocument, TemporalUi } from '../../orders/documents.ts';
 import { documentOfReported, refundDocuments } from '../../orders/refund-documents.ts';

@@ -1,17 +1,12 @@
 /** Stores the payment service's view with an order, together with everything that follows from it. */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import {
-  isUntouched,
-  readOf,
-  whyMoneyIsGone,
-  whyOwedAgain,
-  withView,
-} from '../../domain/account/index.ts';
-import type { CancelCause, PaymentRecord } from '../../domain/account/index.ts';
+import { readOf, whyOwedAgain, withView } from '../../domain/account/index.ts';
+import type { PaymentRecord } from '../../domain/account/index.ts';
+import { whyMoneyIsGone } from '../../domain/money-gone.ts';
+import type { CancelCause } from '../../domain/money-gone.ts';
 import type { PaymentView } from '../../domain/payment-contract.ts';
-import type { Limits } from '../../saga/model/index.ts';
-import { inTransaction } from '../../saga/postgres/index.ts';
+import { isUntouched } from '../../domain/payment-view.ts';
 import type { TemporalUi } from '../../orders/documents.ts';
 import { moneyChanges, refundsEnded } from '../../orders/metrics.ts';
 import { withoutRefund, withPayment } from '../../orders/store/order-rows.ts';
@@ -21,6 +16,8 @@ import type { MirrorState, NewEvent } from '../../orders/store/payments.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import { createRefundStore } from '../../orders/store/refunds.ts';
+import type { Limits } from '../../saga/model/index.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
 import { moneyEvents } from './money-events.ts';
 
 export type PaymentMirror = ReturnType<typeof createPaymentMirror>;

@@ -1,15 +1,8 @@
 import type { FastifyBaseLogger } from 'fastify';
-import { followsOwnCall, paymentStepOf, termsOf } from '../../domain/account/index.ts';
+import { followsOwnCall, termsOf } from '../../domain/account/index.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
 import type { NextAction } from '../../domain/payment.ts';
-import type { Service } from '../../platform/config/config.ts';
-import {
-  isLastingFailure,
-  isPermanentFailure,
-  ReadFailed,
-} from '../../platform/downstream/charges.ts';
-import { isSettled } from '../../saga/model/index.ts';
-import type { SagaRef } from '../../saga/model/index.ts';
+import { paymentStepOf } from '../../domain/payment-steps.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
 import { readPayment } from '../../orders/read-payment.ts';
@@ -18,6 +11,14 @@ import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import type { RefundStore } from '../../orders/store/refunds.ts';
+import type { Service } from '../../platform/config/config.ts';
+import {
+  isLastingFailure,
+  isPermanentFailure,
+  ReadFailed,
+} from '../../platform/downstream/charges.ts';
+import { isSettled } from '../../saga/model/index.ts';
+import type { SagaRef } from '../../saga/model/index.ts';
 import type { HeldResolves } from '../operators/holds.ts';
 import { reportFailedLater } from './payment-mirror.ts';
 import type { PaymentMirror } from './payment-mirror.ts';

@@ -3,21 +3,17 @@
  *
  * The guard runs in the worker, because the payment service knows nothing of what operators have decided.
  */
-import {
-  balanceAt,
-  isOnlyAuthorized,
-  refundsThatStop,
-  refundUnder,
-  unusedIn,
-} from '../../domain/account/index.ts';
+import { balanceAt, refundsThatStop, unusedIn } from '../../domain/account/index.ts';
 import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
-import { reasonOf } from '../../util/reason-of.ts';
+import { isOnlyAuthorized } from '../../domain/payment-steps.ts';
+import { refundUnder } from '../../domain/payment-view.ts';
 import { whyNotSent } from '../../orders/refund-documents.ts';
 import type { HeldCallStore, MoneyCall } from '../../orders/store/held-calls.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { MirrorState, PaymentStore } from '../../orders/store/payments.ts';
 import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
+import { reasonOf } from '../../util/reason-of.ts';
 import type { PaymentUpdates } from '../mirror/payment-updates.ts';
 
 /** The request has just read the payment, so a first attempt within this time does not. */

@@ -14,8 +14,6 @@ import {
   termsWith,
 } from '../../domain/account/index.ts';
 import type { Debt, Due, Hold } from '../../domain/account/index.ts';
-import { succeedsInTime } from '../../saga/internal/temporal.ts';
-import { inTransaction } from '../../saga/postgres/index.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
 import { refundIdOfCall, stepOfCall } from '../../orders/store/held-calls.ts';
@@ -26,6 +24,8 @@ import type { PaymentStore } from '../../orders/store/payments.ts';
 import { toOwnRefund, withdrawnResult } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import type { RefundStore } from '../../orders/store/refunds.ts';
+import { succeedsInTime } from '../../saga/internal/temporal.ts';
+import { inTransaction } from '../../saga/postgres/index.ts';
 
 interface HeldResolveDependencies {
   readonly pool: pg.Pool;

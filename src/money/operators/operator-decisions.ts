@@ -9,9 +9,9 @@ import type { NewMoneyAction } from '../../orders/store/money-action-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { MirrorState, NewEvent } from '../../orders/store/payments.ts';
 import type { RefundStore } from '../../orders/store/refunds.ts';
-import type { Resolver } from './holds.ts';
 import { settledEvent } from '../mirror/money-events.ts';
 import type { PaymentMirror } from '../mirror/payment-mirror.ts';
+import type { Resolver } from './holds.ts';
 
 /** Gets the order under its lock. If it throws, nothing is stored. */
 type Check<Result> = (order: OrderRow) => Result;

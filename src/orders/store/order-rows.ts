@@ -1,7 +1,6 @@
-import { accountOf, returnedRefundsIn, unpaidResolvesOf } from '../../domain/account/index.ts';
+import { accountOf, unpaidResolvesOf } from '../../domain/account/index.ts';
 import type {
   Account,
-  CancelCause,
   Hold,
   MoneyAction,
   PaymentRecord,
@@ -12,8 +11,10 @@ import { entriesIn } from '../../domain/added-steps.ts';
 import type { ShopStepKind } from '../../domain/added-steps.ts';
 import type { Attention } from '../../domain/attention.ts';
 import { withoutUnits } from '../../domain/items.ts';
+import type { CancelCause } from '../../domain/money-gone.ts';
 import type { Order, OrderItem } from '../../domain/order.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
+import { returnedRefundsIn } from '../../domain/payment-view.ts';
 import { amountColumns, amountOf } from '../../platform/postgres/amount-columns.ts';
 import type { Limits } from '../../saga/model/index.ts';
 import { columnsOf, toSagaRow } from '../../saga/internal/index.ts';

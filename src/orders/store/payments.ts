@@ -1,6 +1,7 @@
 /** The SQL of the payment mirror: the stored views, and the reads that are due. */
 import type pg from 'pg';
-import type { CancelCause, PaymentRecord } from '../../domain/account/index.ts';
+import type { PaymentRecord } from '../../domain/account/index.ts';
+import type { CancelCause } from '../../domain/money-gone.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
 import type { Limits } from '../../saga/model/index.ts';
 import { prepared } from '../../saga/internal/index.ts';

@@ -1,7 +1,9 @@
-import { factOfStatus, refundUnder, resolveOf } from '../../domain/account/index.ts';
+import { factOfStatus } from '../../domain/account/index.ts';
 import type { AnyRefund, Hold, OwnRefund, PaymentRecord } from '../../domain/account/index.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
+import { resolveOf } from '../../domain/payment-steps.ts';
+import { refundUnder } from '../../domain/payment-view.ts';
 import { WITHDRAWN } from '../../domain/refund.ts';
 import type { Refund, RefundStatus } from '../../domain/refund.ts';
 import { stepKeys } from '../../saga/model/index.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { totalOf } from '../../../src/domain/account/index.ts';
 import type { Debt } from '../../../src/domain/account/index.ts';
+import { totalOf } from '../../../src/domain/money.ts';
 import type { OrderDocument, RefundDocument } from '../../../src/orders/documents.ts';
 import { assertMovementsAddUp } from '../../support/movements.ts';
 import { loseRows } from '../../support/records.ts';

@@ -1,10 +1,8 @@
 import { amountDisputed } from '../../../src/domain/dispute.ts';
-import {
-  isLive,
-  isDashboardRefund,
-  totalOf,
-} from '../../../src/domain/account/facts/order-facts.ts';
+import { totalOf } from '../../../src/domain/money.ts';
 import type { PaymentView } from '../../../src/domain/payment-contract.ts';
+import { isDashboardRefund } from '../../../src/domain/payment-view.ts';
+import { isLive } from '../../../src/domain/refund.ts';
 import type { ServiceProbe } from '../../support/stack.ts';
 
 export type Provider = ReturnType<typeof providerOf>;

@@ -1,6 +1,6 @@
+import type { ResolveTerms } from '../../../src/domain/account/facts/resolve-terms.ts';
 import type { Order } from '../../../src/domain/order.ts';
 import type { Refund } from '../../../src/domain/refund.ts';
-import type { ResolveTerms } from '../../../src/domain/account/facts/resolve-terms.ts';
 import type { SagaProgress } from '../../../src/saga/common/index.ts';
 import { DONE, eventsOf, SOLD_OUT, untilStuck } from '../../support/order-runs.ts';
 import type { OrderHandle } from '../../support/order-runs.ts';

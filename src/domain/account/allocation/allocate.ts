@@ -1,16 +1,12 @@
 /** Which of the dashboard refunds' money pays no debt yet. */
-import { decidedPartOf } from '../facts/money-actions.ts';
-import { dashboardRefundsFor, isEnded, isLive, refundUnder } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
+import { refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import { decidedPartOf } from '../facts/money-actions.ts';
+import { asIfFinal, dashboardRefundsFor, isEnded } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 import { coversOf, restOf } from './resolve-covers.ts';
-
-/** A resolve that has taken effect becomes final once no attempt is in flight. */
-export function asIfFinal(own: OwnRefund): OwnRefund {
-  const { state, hold } = own;
-  const resolve = own.resolve ?? (hold?.terms && { ...hold, action: 'resolve' as const });
-  return state === 'stuck' && resolve ? { ...own, state: 'resolved', resolve } : own;
-}
 
 /** What is left of a dashboard refund after resolves and decisions. Of $12, a resolve of $10 leaves $2. */
 export type Unused = (refund: ReportedRefund) => number;

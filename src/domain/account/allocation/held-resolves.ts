@@ -1,21 +1,19 @@
 /** Works out how much of each held resolve the provider shows. resolve-covers.ts defines the terms. */
 import { amountDisputed } from '../../dispute.ts';
-import { asIfFinal } from './allocate.ts';
-import { decidedPartOf } from '../facts/money-actions.ts';
-import {
-  dashboardRefundsFor,
-  isDashboardRefund,
-  isLive,
-  providerRefundsOf,
-  refundUnder,
-  totalOf,
-} from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
-import { outsidePaymentsOf } from './outside-payments.ts';
+import { totalOf } from '../../money.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
-import { coversOf, balanceAt, restOf } from './resolve-covers.ts';
+import { isDashboardRefund, refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import { decidedPartOf } from '../facts/money-actions.ts';
+import { asIfFinal, dashboardRefundsFor } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import { providerRefundsOf } from '../facts/payment-record.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 import { isPaidOutside } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
+import { balanceAt } from './balance.ts';
+import { outsidePaymentsOf } from './outside-payments.ts';
+import { coversOf, restOf } from './resolve-covers.ts';
 
 export interface Due {
   /** What is still to pay. It is never more than the provider's balance, less what was paid outside. */

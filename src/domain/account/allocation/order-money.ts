@@ -3,26 +3,21 @@
  * resolve-covers.ts defines the terms.
  */
 import { amountDisputed } from '../../dispute.ts';
-import { asIfFinal } from './allocate.ts';
+import { totalOf } from '../../money.ts';
+import type { OrderDispute, ReportedRefund } from '../../payment-contract.ts';
+import { refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import type { Part } from '../facts/money-actions.ts';
+import { leftByOlderResolve } from '../facts/older-data.ts';
+import { amountCapturedOf, asIfFinal, isEnded, wasRefunded } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import { isCompensationRejected, withRejection } from '../facts/outdated-view.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 import { duesOfRefunds, partsOfDues } from './held-resolves.ts';
 import type { Due } from './held-resolves.ts';
-import {
-  amountCapturedOf,
-  isEnded,
-  isLive,
-  paymentStepOf,
-  refundUnder,
-  resolveOf,
-  totalOf,
-} from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
-import { compensationOutcomeOf, isKnownCharged } from '../../money-words/money-statement.ts';
-import { isCompensationRejected, withRejection } from '../facts/outdated-view.ts';
-import type { OrderDispute, ReportedRefund } from '../../payment-contract.ts';
 import { coversOf, restOf, totalByOperator } from './resolve-covers.ts';
 import type { Cover, Covers } from './resolve-covers.ts';
-import type { Part } from '../facts/money-actions.ts';
-import { termsOf } from '../facts/resolve-terms.ts';
 
 /** A refund that no own one accounts for. Its amount leaves out the parts that resolves have taken. */
 export interface OtherRefund extends ReportedRefund {
@@ -257,36 +252,4 @@ function dueOf(
   return termsOf(compensation.resolve)
     ? balance - compensation.byOperator
     : Math.min(balance, leftByOlderResolve(order, record, others));
-}
-
-/** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
-export function wasRefunded(order: OrderFacts): boolean {
-  const payment = paymentStepOf(order);
-  if (payment === undefined) return false;
-  const isReversed =
-    payment.state === 'done' && payment.compensationState === 'done' && !order.input.capture;
-  return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
-}
-
-/**
- * The most that a resolve without terms leaves owed. It covers the provider's balance at the time. So it covers
- * neither a payment that arrives later, nor a refund that had succeeded and fails later.
- */
-function leftByOlderResolve(
-  order: OrderFacts,
-  { seenAt }: PaymentRecord,
-  refunds: readonly ReportedRefund[],
-): number {
-  const resolve = resolveOf(paymentStepOf(order));
-  const seenMs = (fact: string): number => Date.parse(seenAt[fact] ?? '');
-  const wasSeen = (fact: string): boolean => seenMs(fact) <= Date.parse(resolve?.at ?? '');
-  if (!wasSeen('charge') && !isKnownCharged(order.steps ?? [])) return Infinity;
-  const lost = refunds.filter(
-    ({ id, status }) => status === 'failed' && wasSeen(`${id}:succeeded`),
-  );
-  const lostMs = Math.min(...lost.map(({ id }) => seenMs(`${id}:failed`)));
-  const replacements = refunds.filter(
-    ({ id, status }) => status !== 'failed' && seenMs(id) >= lostMs,
-  );
-  return totalOf(lost) - totalOf(replacements);
 }

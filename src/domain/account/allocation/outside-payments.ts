@@ -1,18 +1,17 @@
 /** The money that operators return outside the provider. */
 import type { Intervention } from '../../../saga/model/index.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
-import {
-  isLive,
-  paymentStepOf,
-  providerRefundsOf,
-  refundUnder,
-  resolveOf,
-} from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
-import { balanceAt, sameIn } from './resolve-covers.ts';
-import type { Covers } from './resolve-covers.ts';
-import { followsOwnCall, isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
+import { paymentStepOf, resolveOf } from '../../payment-steps.ts';
+import { refundUnder, sameIn } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import { followsOwnCall } from '../facts/older-data.ts';
+import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import { providerRefundsOf } from '../facts/payment-record.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
+import { isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
 import type { ResolveTerms } from '../facts/resolve-terms.ts';
+import { balanceAt } from './balance.ts';
+import type { Covers } from './resolve-covers.ts';
 
 export interface OutsidePayment {
   readonly amount: number;

@@ -13,23 +13,20 @@
  * - A held resolve waits for the provider to show its money. Its terms then say which parts of that money are its own.
  */
 import type { Intervention } from '../../../saga/model/index.ts';
-import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
-import {
-  failureCodeOf,
-  isEnded,
-  isLive,
-  isDashboardRefund,
-  dashboardRefundsLike,
-  paymentStepOf,
-  providerRefundsOf,
-  resolveOf,
-  totalOf,
-} from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord, Settlement } from '../facts/order-facts.ts';
-import { isKnownCharged } from '../../money-words/money-statement.ts';
+import { rulesOutRefunds } from '../../dispute.ts';
+import { totalOf } from '../../money.ts';
 import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
-import { followsOwnCall, termsOf } from '../facts/resolve-terms.ts';
+import { paymentStepOf, resolveOf } from '../../payment-steps.ts';
+import { failureCodeOf, isDashboardRefund, sameIn } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import { followsOwnCall, viewAt } from '../facts/older-data.ts';
+import { dashboardRefundsLike, isEnded } from '../facts/order-facts.ts';
+import type { OrderFacts, OwnRefund, Settlement } from '../facts/order-facts.ts';
+import { providerRefundsOf } from '../facts/payment-record.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
+import { balanceAt } from './balance.ts';
 
 /** How one resolve counts. */
 export interface Cover {
@@ -174,16 +171,6 @@ export function coversOf(
   }
 }
 
-/** The provider's balance of a payment at a resolve, without the money that was pending or disputed. */
-export function balanceAt(order: OrderFacts, { view, paidOutside }: ResolveTerms): number {
-  const isCharged = isKnownCharged(order.steps ?? []) || (view === null && paidOutside);
-  const charged = view?.amountCharged || (isCharged ? order.input.amountMinor : 0);
-  return Math.max(
-    0,
-    charged - totalOf(view?.providerRefunds.filter(isLive) ?? []) - amountDisputed(view?.dispute),
-  );
-}
-
 /** The failure code of a resolved refund whose money has come back to the shop. Undefined for any other. */
 export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
   return dispute === 'won' ? 'charge_disputed' : failureCodeOf(linked);
@@ -196,25 +183,6 @@ export const restOf = (refund: ReportedRefund, covers: Iterable<Cover>): number 
 
 export const totalByOperator = (covers: readonly Cover[]): number =>
   covers.reduce((sum, { byOperator }) => sum + byOperator, 0);
-
-export const sameIn = (
-  view: PaymentView | null,
-  { id }: ReportedRefund,
-): ReportedRefund | undefined => view?.providerRefunds.find((one) => one.id === id);
-
-/** Estimates an earlier view, for a resolve without terms. */
-export function viewAt({ view, seenAt }: PaymentRecord, at: string): PaymentView {
-  const wasSeen = (fact: string): boolean => Date.parse(seenAt[fact] ?? '') <= Date.parse(at);
-  const statuses = ['failed', 'succeeded', 'pending'] as const;
-  return {
-    ...view,
-    amountCharged: wasSeen('charge') ? view.amountCharged : 0,
-    providerRefunds: view.providerRefunds.flatMap((one) => {
-      const status = statuses.find((then) => wasSeen(`${one.id}:${then}`));
-      return status === undefined ? [] : { ...one, status };
-    }),
-  };
-}
 
 /** A later resolve must not take the refund that an earlier one was told of. Those without terms keep their order. */
 function byLinkOrder(one: OwnRefund, other: OwnRefund): number {

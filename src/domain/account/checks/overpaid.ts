@@ -1,24 +1,18 @@
 /** The signs that a customer may be paid twice. None of them changes an amount. */
 import { amountDisputed } from '../../dispute.ts';
+import { totalOf } from '../../money.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
-import type { Books } from '../debts/instructions.ts';
+import { paymentStepOf, resolveOf } from '../../payment-steps.ts';
+import { refundUnder, sameIn } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
 import { partsOfDues } from '../allocation/held-resolves.ts';
-import type { Overpayment } from '../facts/money-actions.ts';
-import {
-  dashboardRefundsFor,
-  factOfStatus,
-  isLive,
-  paymentStepOf,
-  predatesAccount,
-  providerRefundsOf,
-  refundUnder,
-  resolveOf,
-  seenAtMs,
-  totalOf,
-} from '../facts/order-facts.ts';
-import type { OwnRefund } from '../facts/order-facts.ts';
 import { lateCompensations } from '../allocation/outside-payments.ts';
-import { sameIn } from '../allocation/resolve-covers.ts';
+import type { Books } from '../debts/instructions.ts';
+import type { Overpayment } from '../facts/money-actions.ts';
+import { predatesAccount } from '../facts/older-data.ts';
+import { dashboardRefundsFor } from '../facts/order-facts.ts';
+import type { OwnRefund } from '../facts/order-facts.ts';
+import { factOfStatus, providerRefundsOf, seenAtMs } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 
 interface Sign extends Overpayment {

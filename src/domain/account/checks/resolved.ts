@@ -1,13 +1,12 @@
 /** Lists an order's resolves of money in one form, whatever each has resolved. */
-import { dashboardRefundsLike, isLive, refundUnder } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
+import { refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
 import { coversOf } from '../allocation/resolve-covers.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
-
-export interface DatedOrder extends OrderFacts {
-  readonly createdAt: Date;
-}
+import { dashboardRefundsLike } from '../facts/order-facts.ts';
+import type { DatedOrder, OwnRefund } from '../facts/order-facts.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 
 export interface Resolved extends Cover {
   /** What was resolved, such as "the refund REF-…". */

@@ -1,14 +1,17 @@
 /** Finds the resolves through the provider that nobody has paid there. The order counts their money as returned. */
 import { rulesOutRefunds } from '../../dispute.ts';
-import { dashboardRefundsSince, isLive, totalOf } from '../facts/order-facts.ts';
-import type { OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import { totalOf } from '../../money.ts';
 import type { PaymentView } from '../../payment-contract.ts';
-import { amountsOfView, netOf } from '../../payment-view.ts';
+import { amountsOfView, netOf, sameIn } from '../../payment-view.ts';
 import type { Amounts } from '../../payment-view.ts';
-import { restOf, sameIn, totalByOperator } from '../allocation/resolve-covers.ts';
+import { isLive } from '../../refund.ts';
+import { restOf, totalByOperator } from '../allocation/resolve-covers.ts';
+import type { DatedOrder, OwnRefund } from '../facts/order-facts.ts';
+import { dashboardRefundsSince } from '../facts/payment-record.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 import { resolvedOf } from './resolved.ts';
-import type { DatedOrder, Resolved } from './resolved.ts';
+import type { Resolved } from './resolved.ts';
 
 /** @param withoutView what the provider shows, if `record` is null. By default, only the order's own calls have refunded. */
 export function unpaidResolvesOf(

@@ -1,14 +1,13 @@
 /** The debt of a refund that has failed, or was withdrawn. */
-import { draw, laterRefunds } from './instructions.ts';
-import type { Books } from './instructions.ts';
+import { totalOf } from '../../money.ts';
+import type { Cover } from '../allocation/resolve-covers.ts';
+import type { OwnRefund } from '../facts/order-facts.ts';
+import { termsOf } from '../facts/resolve-terms.ts';
 import { actionsOf, doubtField, paymentsOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
 import type { FailedRefund } from './failed-refunds.ts';
-import { totalOf } from '../facts/order-facts.ts';
-import type { OwnRefund } from '../facts/order-facts.ts';
-import { paymentsIn } from './refund-debts.ts';
-import type { Cover } from '../allocation/resolve-covers.ts';
-import { termsOf } from '../facts/resolve-terms.ts';
+import { draw, laterRefunds, paymentsIn } from './instructions.ts';
+import type { Books } from './instructions.ts';
 
 export const debtOfWithdrawn = ({ id, amount, isInDoubt }: OwnRefund): Debt => ({
   refundId: id,

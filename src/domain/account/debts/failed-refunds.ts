@@ -1,20 +1,16 @@
 /** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
 import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
+import { totalOf } from '../../money.ts';
+import { isLive } from '../../refund.ts';
 import { partsOfDues } from '../allocation/held-resolves.ts';
+import type { Money } from '../allocation/order-money.ts';
 import { decidedPartOf } from '../facts/money-actions.ts';
 import type { Part } from '../facts/money-actions.ts';
-import {
-  dashboardRefundsFor,
-  isLive,
-  predatesAccount,
-  refundUnder,
-  seenAtMs,
-  totalOf,
-} from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord, SettledRefund } from '../facts/order-facts.ts';
-import type { Money, OtherRefund } from '../allocation/order-money.ts';
-
-export type AnyRefund = OwnRefund | OtherRefund;
+import { predatesAccount } from '../facts/older-data.ts';
+import type { OrderFacts, OwnRefund, SettledRefund } from '../facts/order-facts.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
+import { follows, ofOther, ofOwn } from './refund-attempts.ts';
+import type { AnyRefund, Attempt, Failure } from './refund-attempts.ts';
 
 export interface FailedRefund {
   readonly refund: AnyRefund;
@@ -35,25 +31,7 @@ export interface FailedRefund {
   readonly questions: readonly Part[];
 }
 
-/** A refund with its times. */
-interface Attempt {
-  readonly refund: AnyRefund;
-  readonly atMs: number;
-  /** When the order learned of it. A read that shows both a failure and a dashboard refund gives them the same time. */
-  readonly knownMs: number;
-  readonly failure?: Failure;
-}
-
-interface Failure {
-  /** When the order learned of it. */
-  readonly knownMs: number;
-  /** What the customer then lacked. */
-  readonly amount: number;
-  /** The IDs of refunds that may be its money although they came before the failure. */
-  readonly rivals?: readonly string[];
-}
-
-interface Owed extends Attempt {
+export interface Owed extends Attempt {
   readonly refundId: string;
   readonly failure: Failure;
   amountOwed: number;
@@ -169,12 +147,6 @@ function unusedOfDispute(own: readonly OwnRefund[], { dispute, covers, dues }: M
 const replacedIdOf = (refund: AnyRefund): string | undefined =>
   'key' in refund ? refund.replaces : undefined;
 
-/** Whether a refund may have been meant to replace a failed one. Of two that have failed, only the newer can. */
-function follows({ refund, atMs, knownMs, failure }: Attempt, debt: Owed): boolean {
-  if (refund === debt.refund || (failure && atMs <= debt.atMs)) return false;
-  return debt.failure.knownMs <= knownMs || debt.failure.rivals?.includes(refund.id) === true;
-}
-
 /**
  * Stored refunds from before `accountSince` name no debt, and keep the count that they had: they replace the earlier
  * failures by their sum, the oldest first. After failures of $5 and $7, a refund of $6 leaves $6 of the $7 owed.
@@ -217,64 +189,4 @@ function repay(debts: readonly Owed[], amount: number): Map<Owed, number> {
     lowered.set(debt, part);
   }
   return lowered;
-}
-
-function ofOwn(
-  refund: OwnRefund,
-  record: PaymentRecord | null,
-  { matched, others }: Money,
-): Attempt {
-  const createdMs = refund.createdAt.getTime();
-  const attempt = { refund, atMs: createdMs, knownMs: createdMs };
-  const reported = matched.get(refund.id);
-  // The provider may pay a refund although its call was rejected.
-  if (isLive(refund) || (refund.state === 'refused' && reported && isLive(reported)))
-    return attempt;
-  const seenMs = reported && seenAtMs(record, `${reported.id}:failed`);
-  const paid = totalOf(others.filter((one) => one.partOf === refund.id && isLive(one)));
-  const knownMs = seenMs ?? refund.failedAt?.getTime() ?? createdMs;
-  // The provider rejects a refund of $20 of $30 if a dashboard refund has just taken $20.
-  const rivals = refund.state === 'refused' ? dashboardRefundsFor(refund, record) : [];
-  const failure = {
-    knownMs,
-    amount: refund.amount - paid,
-    rivals: rivals.filter(isLive).map(({ id }) => id),
-  };
-  return { ...attempt, failure };
-}
-
-function ofOther(
-  refund: OtherRefund,
-  order: OrderFacts,
-  own: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  { covers }: Money,
-): Attempt {
-  const createdMs = Date.parse(refund.createdAt);
-  const attempt = { refund, atMs: createdMs, knownMs: seenAtMs(record, refund.id) ?? createdMs };
-  if (isLive(refund)) return attempt;
-  const knownMs = seenAtMs(record, `${refund.id}:failed`) ?? createdMs;
-  // Of a failed $7, a resolve has taken $4. That resolve owes the $4 again, and `refund` is only the other $3.
-  const hasPart = ({ id }: OwnRefund): boolean =>
-    !predatesAccount(order, knownMs) &&
-    covers.refunds.get(id)?.parts?.some((part) => part.id === refund.id) === true;
-  // $10 is stuck, and a dashboard refund of $10 fails. The stuck one still stands for that money, so $10 is owed, not $20.
-  const unsent = own.filter(
-    (one) =>
-      dashboardRefundsFor(one, record).some(({ id }) => id === refund.id) &&
-      unsentUntilMs(one, record) > createdMs &&
-      !hasPart(one),
-  );
-  const decided = decidedPartOf(order.moneyActions, refund.id);
-  const amount = Math.max(decided, refund.amount - totalOf(unsent));
-  return { ...attempt, failure: { knownMs, amount } };
-}
-
-/** When an own refund reached the provider, was resolved or failed. Infinity if the order has seen none of that. */
-function unsentUntilMs(
-  { key, resolve, failedAt }: OwnRefund,
-  record: PaymentRecord | null,
-): number {
-  const at = refundUnder(key, record?.view)?.createdAt ?? resolve?.at ?? failedAt;
-  return at === undefined ? Infinity : new Date(at).getTime();
 }

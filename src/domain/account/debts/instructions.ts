@@ -1,17 +1,23 @@
 /** What the rules of all debts share. */
 import { rulesOutRefunds } from '../../dispute.ts';
-import type { Doubt, Next } from './debt.ts';
-import { doubtField } from './debt.ts';
-import { asIfFinal, unusedIn } from '../allocation/allocate.ts';
+import { totalOf } from '../../money.ts';
+import { refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import { unusedIn } from '../allocation/allocate.ts';
 import type { Unused } from '../allocation/allocate.ts';
-import { isLive, refundUnder, totalOf } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, PaymentRecord } from '../facts/order-facts.ts';
+import { balanceAt } from '../allocation/balance.ts';
+import type { Due } from '../allocation/held-resolves.ts';
 import type { Money } from '../allocation/order-money.ts';
 import { outsidePaymentsOf } from '../allocation/outside-payments.ts';
 import type { OutsidePayment } from '../allocation/outside-payments.ts';
-import { balanceAt, coversOf } from '../allocation/resolve-covers.ts';
+import { coversOf } from '../allocation/resolve-covers.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
+import { asIfFinal } from '../facts/order-facts.ts';
+import type { Hold, OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 import { isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
+import { doubtField, paymentsOf } from './debt.ts';
+import type { DebtPayment, Doubt, Next } from './debt.ts';
 
 export interface Books {
   readonly order: OrderFacts;
@@ -111,4 +117,37 @@ export function laterRefunds({ order, refunds, record }: Books, since: Date): st
     .filter((one) => one.createdAt > since && one.amount > 0 && isLive(one) && !isUnsent(one))
     .filter(({ id, replaces }) => !replaces && !decided.some((part) => part.id === id))
     .map(({ id }) => id);
+}
+
+export const WAIT_FOR_CALL: Next = { do: 'wait', because: 'call' };
+
+export const WAIT_FOR_READ: Next = { do: 'wait', because: 'read' };
+
+export const WAIT_FOR_PROVIDER: Next = { do: 'wait', because: 'pending' };
+
+/** The provider refunds no disputed payment. If $3 is disputed, the other $7 of a held $10 goes outside. */
+export function whileHeld(
+  { isDisputed }: Books,
+  hold: Hold,
+  { amount, isPending }: Due,
+  checkFirst: readonly string[] = [],
+): Next {
+  if (hold.amountDue === undefined) return WAIT_FOR_CALL;
+  if (isPending && (amount === 0 || isDisputed)) return WAIT_FOR_PROVIDER;
+  if (amount === 0) return WAIT_FOR_READ;
+  const way = isDisputed ? 'outside' : 'dashboard';
+  return { do: 'pay', amount, way, checkFirst, ...doubtField(doubtOf(hold)) };
+}
+
+const doubtOf = ({ outcomeUnknown, paymentUnread }: Hold): Doubt | undefined =>
+  (outcomeUnknown && 'call') ?? (paymentUnread && 'read');
+
+export function paymentsIn(cover: Cover): DebtPayment[] {
+  const { resolve, parts, linked, disputed = 0, dispute, byOperator } = cover;
+  const refunds = [...new Set([...(parts ?? []), ...(linked ? [linked] : [])])].filter(isLive);
+  return paymentsOf(
+    ...refunds.map(({ id, amount }) => ({ kind: 'refund', id, amount }) as const),
+    { kind: 'dispute', amount: dispute === 'stands' ? disputed : 0 },
+    { kind: isPaidOutside(resolve) ? 'outside' : 'word', amount: byOperator },
+  );
 }

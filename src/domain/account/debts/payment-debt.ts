@@ -1,24 +1,25 @@
 /** The debt of an order that is not confirmed: its whole payment. */
 import type { StepRecord } from '../../../saga/model/index.ts';
 import { amountDisputed } from '../../dispute.ts';
-import { nothingLeft, takenOn } from './instructions.ts';
-import type { Books } from './instructions.ts';
+import { isKnownCharged, isOnlyAuthorized, paymentStepOf, resolveOf } from '../../payment-steps.ts';
+import { isLive } from '../../refund.ts';
+import { balanceAt } from '../allocation/balance.ts';
+import { dueOfCompensation } from '../allocation/held-resolves.ts';
+import { lateCompensations } from '../allocation/outside-payments.ts';
+import type { Cover } from '../allocation/resolve-covers.ts';
+import { amountCapturedOf } from '../facts/order-facts.ts';
+import { providerRefundsOf } from '../facts/payment-record.ts';
+import { isPaidOutside } from '../facts/resolve-terms.ts';
 import { actionsOf, paymentsOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
-import { dueOfCompensation } from '../allocation/held-resolves.ts';
 import {
-  amountCapturedOf,
-  isLive,
-  paymentStepOf,
-  providerRefundsOf,
-  resolveOf,
-} from '../facts/order-facts.ts';
-import { isKnownCharged, isOnlyAuthorized } from '../../money-words/money-statement.ts';
-import { lateCompensations } from '../allocation/outside-payments.ts';
-import { WAIT_FOR_CALL, WAIT_FOR_PROVIDER, whileHeld } from './refund-debts.ts';
-import { balanceAt } from '../allocation/resolve-covers.ts';
-import type { Cover } from '../allocation/resolve-covers.ts';
-import { isPaidOutside } from '../facts/resolve-terms.ts';
+  nothingLeft,
+  takenOn,
+  WAIT_FOR_CALL,
+  WAIT_FOR_PROVIDER,
+  whileHeld,
+} from './instructions.ts';
+import type { Books } from './instructions.ts';
 
 type State = Omit<Debt, 'amount' | 'paidBy'>;
 

@@ -1,20 +1,27 @@
 /** The debt of an own refund that has not failed. */
 import { amountDisputed } from '../../dispute.ts';
-import { draw, laterRefunds, nothingLeft, takenOn } from './instructions.ts';
-import type { Books } from './instructions.ts';
-import { actionsOf, doubtField, paymentsOf } from './debt.ts';
-import type { Debt, DebtPayment, Doubt, Next } from './debt.ts';
+import { totalOf } from '../../money.ts';
+import { refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
 import { refundsThatStop } from '../allocation/allocate.ts';
 import { dueOfResolve } from '../allocation/held-resolves.ts';
 import type { Due } from '../allocation/held-resolves.ts';
-import { isLive, refundUnder, totalOf } from '../facts/order-facts.ts';
-import type { Hold, OwnRefund } from '../facts/order-facts.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
-import { isPaidOutside } from '../facts/resolve-terms.ts';
-
-export const WAIT_FOR_CALL: Next = { do: 'wait', because: 'call' };
-export const WAIT_FOR_READ: Next = { do: 'wait', because: 'read' };
-export const WAIT_FOR_PROVIDER: Next = { do: 'wait', because: 'pending' };
+import type { OwnRefund } from '../facts/order-facts.ts';
+import { actionsOf, paymentsOf } from './debt.ts';
+import type { Debt, Next } from './debt.ts';
+import {
+  draw,
+  laterRefunds,
+  nothingLeft,
+  paymentsIn,
+  takenOn,
+  WAIT_FOR_CALL,
+  WAIT_FOR_PROVIDER,
+  WAIT_FOR_READ,
+  whileHeld,
+} from './instructions.ts';
+import type { Books } from './instructions.ts';
 
 export function debtOfRefund(books: Books, own: OwnRefund): Debt {
   const { id: refundId, amount, state, resolve, hold } = own;
@@ -32,16 +39,6 @@ export function debtOfRefund(books: Books, own: OwnRefund): Debt {
 }
 
 const PAID: Next = { do: 'nothing', because: 'paid' };
-
-export function paymentsIn(cover: Cover): DebtPayment[] {
-  const { resolve, parts, linked, disputed = 0, dispute, byOperator } = cover;
-  const refunds = [...new Set([...(parts ?? []), ...(linked ? [linked] : [])])].filter(isLive);
-  return paymentsOf(
-    ...refunds.map(({ id, amount }) => ({ kind: 'refund', id, amount }) as const),
-    { kind: 'dispute', amount: dispute === 'stands' ? disputed : 0 },
-    { kind: isPaidOutside(resolve) ? 'outside' : 'word', amount: byOperator },
-  );
-}
 
 function afterResolve(books: Books, own: OwnRefund, cover: Cover): Next {
   const { linked, parts = [], dispute, byOperator } = cover;
@@ -129,20 +126,3 @@ function stuckDebt(books: Books, own: OwnRefund): Debt {
     return { do: 'retry', checkFirst };
   }
 }
-
-/** The provider refunds no disputed payment. If $3 is disputed, the other $7 of a held $10 goes outside. */
-export function whileHeld(
-  { isDisputed }: Books,
-  hold: Hold,
-  { amount, isPending }: Due,
-  checkFirst: readonly string[] = [],
-): Next {
-  if (hold.amountDue === undefined) return WAIT_FOR_CALL;
-  if (isPending && (amount === 0 || isDisputed)) return WAIT_FOR_PROVIDER;
-  if (amount === 0) return WAIT_FOR_READ;
-  const way = isDisputed ? 'outside' : 'dashboard';
-  return { do: 'pay', amount, way, checkFirst, ...doubtField(doubtOf(hold)) };
-}
-
-const doubtOf = ({ outcomeUnknown, paymentUnread }: Hold): Doubt | undefined =>
-  (outcomeUnknown && 'call') ?? (paymentUnread && 'read');

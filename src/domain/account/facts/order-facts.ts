@@ -1,11 +1,13 @@
-/** What is stored about an order's money. `moneyOf` derives the amounts. resolve-covers.ts has the terms. */
+/** What is stored about an order and its own refunds. */
 import type { Intervention, SagaStatus, StepRecord } from '../../../saga/model/index.ts';
-import { withKnownFacts } from './payment-record.ts';
-import type { MoneyAction } from './money-actions.ts';
 import type { Order } from '../../order.ts';
 import type { PartialCapture } from '../../partial-capture.ts';
-import type { OrderDispute, PaymentView, ReportedRefund } from '../../payment-contract.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
+import { compensationOutcomeOf, paymentStepOf } from '../../payment-steps.ts';
 import type { RefundStatus } from '../../refund.ts';
+import type { MoneyAction } from './money-actions.ts';
+import { dashboardRefundsSince } from './payment-record.ts';
+import type { PaymentRecord } from './payment-record.ts';
 
 /** An operator's resolve of `money-kept`. */
 export interface Settlement extends Intervention {
@@ -33,26 +35,6 @@ export interface Hold extends Omit<Intervention, 'action' | 'terms'> {
   readonly terms?: object;
 }
 
-/** The payment service's latest view, as it is stored with an order. */
-export interface PaymentRecord {
-  readonly view: PaymentView;
-  /**
-   * When the view first showed the charge (`charge`), a refund (its id), and a status of a refund or a dispute
-   * (`id:status`), by Postgres's clock.
-   */
-  readonly seenAt: Readonly<Record<string, string>>;
-  /** Whether the view was read after the payment's compensation had ended. */
-  readonly followsCompensation: boolean;
-  readonly settlements: readonly Settlement[];
-}
-
-export interface ViewRead extends Pick<PaymentRecord, 'view' | 'followsCompensation'> {
-  /** Further entries for `seenAt`, which outdated-view.ts defines. */
-  readonly facts?: readonly string[];
-  /** The version that was stored when the read began. */
-  readonly followsVersion?: number | undefined;
-}
-
 export interface OrderFacts {
   readonly input: Pick<Order, 'amountMinor' | 'capture'>;
   readonly status: SagaStatus;
@@ -65,14 +47,6 @@ export interface OrderFacts {
   readonly moneyActions?: readonly MoneyAction[];
   /** When the database got the rule that only a person links two payments. Earlier facts count as they did then. */
   readonly accountSince?: Date | undefined;
-}
-
-export const predatesAccount = ({ accountSince }: OrderFacts, atMs: number): boolean =>
-  atMs < (accountSince?.getTime() ?? -Infinity);
-
-export function seenAtMs(record: PaymentRecord | null, fact: string): number | undefined {
-  const at = record?.seenAt[fact];
-  return at === undefined ? undefined : Date.parse(at);
 }
 
 /** A refund that was requested through the API. */
@@ -101,42 +75,6 @@ export interface OwnRefund {
   readonly failedAt?: Date | undefined;
 }
 
-/** The provider's clock may lag behind that of Postgres by this much. */
-const CLOCK_SKEW_MS = 60_000;
-
-export const factOfStatus = ({ id, status }: Pick<OrderDispute, 'id' | 'status'>): string =>
-  `${id}:${status}`;
-
-/** Adds a read to what is stored. An older view changes nothing, except for what the time of its read proves. */
-export function withView(stored: PaymentRecord | null, read: ViewRead, now: Date): PaymentRecord {
-  const isOlder = stored !== null && isNewer(stored.view, read, now);
-  const view = isOlder ? stored.view : withKnownFacts(read.view, stored?.view);
-  const shown = [
-    ...(view.amountCharged > 0 ? ['charge'] : []),
-    ...view.providerRefunds.flatMap((one) => [one.id, factOfStatus(one)]),
-    ...(view.dispute ? [factOfStatus(view.dispute)] : []),
-    ...(read.facts ?? []),
-  ];
-  return {
-    view,
-    seenAt: {
-      ...Object.fromEntries(shown.map((id) => [id, now.toISOString()])),
-      ...stored?.seenAt,
-    },
-    followsCompensation: read.followsCompensation || stored?.followsCompensation === true,
-    settlements: stored?.settlements ?? [],
-  };
-}
-
-/**
- * A version may be the service's clock in microseconds. One from the future must not outrank the reads that began after
- * it was stored, because the service's next versions may be lower.
- */
-function isNewer({ version }: PaymentView, read: ViewRead, now: Date): boolean {
-  const isDisproved = version === read.followsVersion && version > now.getTime() * 1_000;
-  return version > read.view.version && !isDisproved;
-}
-
 /** Whether the payment's compensation will make no further call. A declined payment may have needed none. */
 export const hasCompensationEnded = (order: OrderFacts): boolean =>
   order.status === 'cancelled' ||
@@ -150,54 +88,6 @@ export function amountCapturedOf(
   const charged = record?.view.amountCharged ?? 0;
   const isPart = status !== 'confirmed' && charged > 0 && charged < input.amountMinor;
   return partialCapture?.amountCharged ?? (isPart ? charged : undefined);
-}
-
-/** Each status of the payment's dispute, with the time at which the order first saw it, oldest first. */
-export function disputeHistoryOf(
-  record: PaymentRecord | null,
-): { readonly status: string; readonly at: string }[] {
-  if (!record?.view.dispute) return [];
-  const prefix = `${record.view.dispute.id}:`;
-  return Object.entries(record.seenAt)
-    .filter(([fact]) => fact.startsWith(prefix))
-    .map(([fact, at]) => ({ status: fact.slice(prefix.length), at }))
-    .sort((one, other) => one.at.localeCompare(other.at));
-}
-
-export const paymentStepOf = ({ steps }: Pick<OrderFacts, 'steps'>): StepRecord | undefined =>
-  steps?.find(({ name }) => name === 'payment');
-
-export const resolveOf = (
-  step: Pick<StepRecord, 'interventions'> | undefined,
-): Intervention | undefined => step?.interventions?.find(({ action }) => action === 'resolve');
-
-/** Whether someone has made the refund at the provider, such as in Stripe's Dashboard. */
-export const isDashboardRefund = ({ refundKey, isCompensation }: ReportedRefund): boolean =>
-  refundKey === null && !isCompensation;
-
-export const failureCodeOf = (reported: ReportedRefund | undefined): string | undefined =>
-  reported?.status === 'failed' ? (reported.failureCode ?? reported.status) : undefined;
-
-/**
- * Returns the provider's refunds, oldest first, because a resolve is linked with the first refund that fits. A service
- * may list them in any order.
- */
-export const providerRefundsOf = (record: PaymentRecord | null): ReportedRefund[] =>
-  (record?.view.providerRefunds ?? []).toSorted(oldestFirst);
-
-const oldestFirst = (one: ReportedRefund, other: ReportedRefund): number =>
-  Date.parse(one.createdAt) - Date.parse(other.createdAt);
-
-/** The account calls this for each own refund, so it sorts only the few that remain. */
-export function dashboardRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
-  return (record?.view.providerRefunds ?? [])
-    .filter(isDashboardRefund)
-    .filter(
-      ({ id, createdAt }) =>
-        Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
-        Date.parse(createdAt) > since.getTime() - CLOCK_SKEW_MS,
-    )
-    .sort(oldestFirst);
 }
 
 /** The dashboard refunds that may be an own one's money: they came after it, and no operator has ruled them out. */
@@ -214,18 +104,26 @@ export const dashboardRefundsLike = (
 ): ReportedRefund[] =>
   dashboardRefundsFor(own, record).filter(({ amount }) => amount === own.amount);
 
-export const refundUnder = (
-  key: string,
-  view: PaymentView | null | undefined,
-): ReportedRefund | undefined => view?.providerRefunds.find(({ refundKey }) => refundKey === key);
-
-/** Whether a refund has succeeded, or still may. */
-export const isLive = ({ status }: { readonly status: RefundStatus }): boolean =>
-  status !== 'failed';
-
 /** The money has left once the step `refund` is settled, even if the restock is still open. */
 export const isEnded = ({ status, state }: OwnRefund): boolean =>
   status === 'succeeded' || state === 'done' || state === 'resolved';
 
-export const totalOf = (parts: readonly { readonly amount: number }[]): number =>
-  parts.reduce((sum, { amount }) => sum + amount, 0);
+/** A resolve that has taken effect becomes final once no attempt is in flight. */
+export function asIfFinal(own: OwnRefund): OwnRefund {
+  const { state, hold } = own;
+  const resolve = own.resolve ?? (hold?.terms && { ...hold, action: 'resolve' as const });
+  return state === 'stuck' && resolve ? { ...own, state: 'resolved', resolve } : own;
+}
+
+/** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
+export function wasRefunded(order: OrderFacts): boolean {
+  const payment = paymentStepOf(order);
+  if (payment === undefined) return false;
+  const isReversed =
+    payment.state === 'done' && payment.compensationState === 'done' && !order.input.capture;
+  return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
+}
+
+export interface DatedOrder extends OrderFacts {
+  readonly createdAt: Date;
+}

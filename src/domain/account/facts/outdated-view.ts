@@ -3,9 +3,13 @@
  * failed since the read, or was paid despite its rejection. Only a read that began after the rejection tells which.
  * No clock can order the two, so each read notes in `seenAt` on which side of the rejection it began.
  */
-import { hasCompensationEnded, isEnded, isLive, paymentStepOf, totalOf } from './order-facts.ts';
-import type { OrderFacts, OwnRefund, ViewRead, PaymentRecord } from './order-facts.ts';
+import { totalOf } from '../../money.ts';
 import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
+import { paymentStepOf } from '../../payment-steps.ts';
+import { isLive } from '../../refund.ts';
+import { hasCompensationEnded, isEnded } from './order-facts.ts';
+import type { OrderFacts, OwnRefund } from './order-facts.ts';
+import type { PaymentRecord, ViewRead } from './payment-record.ts';
 
 type Seen = PaymentRecord['seenAt'];
 

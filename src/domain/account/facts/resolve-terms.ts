@@ -56,7 +56,3 @@ const hasAmounts = (list: unknown): boolean =>
 
 export const isPaidOutside = (resolve: Intervention | undefined): boolean =>
   termsOf(resolve)?.paidOutside === true;
-
-/** Whether a refund that the stuck call has made is the same money as the resolve. */
-export const followsOwnCall = ({ paidOutside, followsCall }: ResolveTerms): boolean =>
-  !paidOutside || followsCall === true;

@@ -4,15 +4,15 @@
  */
 import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
 import type { OrderDispute } from '../../payment-contract.ts';
-import { amountCapturedOf, paymentStepOf, seenAtMs } from '../facts/order-facts.ts';
-import type { PaymentRecord } from '../facts/order-facts.ts';
-import { isKnownCharged } from '../../money-words/money-statement.ts';
+import { isKnownCharged, paymentStepOf } from '../../payment-steps.ts';
+import { promisedOutside } from '../allocation/outside-payments.ts';
+import { amountCapturedOf, wasRefunded } from '../facts/order-facts.ts';
+import type { DatedOrder } from '../facts/order-facts.ts';
+import { seenAtMs } from '../facts/payment-record.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 import { earliest, msOf } from './movement.ts';
 import type { Booked, EndedRefund, Movement } from './movement.ts';
-import { wasRefunded } from '../allocation/order-money.ts';
-import { promisedOutside } from '../allocation/outside-payments.ts';
 import { refundMovements } from './refund-movements.ts';
-import type { DatedOrder } from '../checks/resolved.ts';
 
 /** The payment's dispute as the order saw it at one time. Its amount is the sum of all that stand. */
 export interface DisputeChange extends Pick<OrderDispute, 'id' | 'status' | 'amount'> {

@@ -1,19 +1,15 @@
 /** The refunds that have reached the customer, each whole, and their later failures. */
+import { totalOf } from '../../money.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
-import {
-  isDashboardRefund,
-  isLive,
-  paymentStepOf,
-  providerRefundsOf,
-  refundUnder,
-  seenAtMs,
-  totalOf,
-} from '../facts/order-facts.ts';
-import type { PaymentRecord } from '../facts/order-facts.ts';
+import { paymentStepOf } from '../../payment-steps.ts';
+import { isDashboardRefund, refundUnder } from '../../payment-view.ts';
+import { isLive } from '../../refund.ts';
+import { wasRefunded } from '../facts/order-facts.ts';
+import type { DatedOrder } from '../facts/order-facts.ts';
+import { providerRefundsOf, seenAtMs } from '../facts/payment-record.ts';
+import type { PaymentRecord } from '../facts/payment-record.ts';
 import { earliest, msOf } from './movement.ts';
 import type { Booked, EndedRefund } from './movement.ts';
-import { wasRefunded } from '../allocation/order-money.ts';
-import type { DatedOrder } from '../checks/resolved.ts';
 
 /** A refund, as far as a call or a read has shown it. */
 interface Known extends Pick<Booked, 'amount' | 'refundId' | 'callKey'> {

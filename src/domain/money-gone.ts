@@ -1,7 +1,9 @@
 /** When an open order has lost its money, and so must not be confirmed. */
-import { rulesOutRefunds } from '../../dispute.ts';
-import { isDashboardRefund, isLive, totalOf } from './order-facts.ts';
-import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
+import { rulesOutRefunds } from './dispute.ts';
+import { totalOf } from './money.ts';
+import type { PaymentView, ReportedRefund } from './payment-contract.ts';
+import { isDashboardRefund } from './payment-view.ts';
+import { isLive } from './refund.ts';
 
 /** Why the app itself has requested an order's cancel. */
 export const CANCEL_CAUSES = ['payment-refunded', 'payment-disputed'] as const;
@@ -21,7 +23,3 @@ export function whyMoneyIsGone(
   const refunded = totalOf(providerRefunds.filter(isLive).filter(counts));
   return amountCharged > 0 && refunded >= amountCharged ? 'payment-refunded' : undefined;
 }
-
-/** Whether nothing has happened to the payment since it was made. */
-export const isUntouched = ({ providerRefunds, dispute }: PaymentView): boolean =>
-  providerRefunds.length === 0 && dispute === null;
