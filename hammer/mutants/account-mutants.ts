@@ -29,9 +29,9 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     tests: domain('a hold beside money that was paid outside'),
     edits: [
       {
-        file: `${ACCOUNT}/allocation/held-resolves.ts`,
-        find: 'balance - free.paidOutside',
-        replace: 'balance',
+        file: `${ACCOUNT}/allocation/balance.ts`,
+        find: 'Math.max(0, left) : Infinity',
+        replace: 'left + paidOutside : Infinity',
       },
     ],
   },
@@ -39,9 +39,7 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
     name: 'a debt with a budget of its own',
     mistake: 'staff follow one instruction at a time',
     tests: domain('two retries that do not both fit'),
-    edits: [
-      { file: `${ACCOUNT}/debts/instructions.ts`, find: 'books.budget -= amount;', replace: '' },
-    ],
+    edits: [{ file: `${ACCOUNT}/debts/debts.ts`, find: 'budget -= draws;', replace: '' }],
   },
   {
     name: 'a debt paid by a pending refund',

@@ -75,7 +75,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     name: 'a dashboard refund that pays two resolves',
     mistake: 'an order has one held resolve',
     tests: domain('comes before a later one'),
-    edits: [{ file: DUES, find: 'free.refunds.set(id, available - amount);', replace: '' }],
+    edits: [{ file: DUES, find: 'amount - amountIn(parts, id)', replace: 'amount' }],
   },
   {
     name: 'a part that counts beside its resolve',
@@ -83,7 +83,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: domain('leaves what it does not need'),
     edits: [
       {
-        file: 'src/domain/account/allocation/order-money.ts',
+        file: 'src/domain/account/allocation/matched-refunds.ts',
         find: 'amount > 0 ? { ...one, amount } : []',
         replace: 'amount > 0 ? one : []',
       },

@@ -66,6 +66,7 @@ const FOR_THE_APP = [...PUBLISHED, 'saga/internal/index.ts', 'saga/internal/temp
 
 const ACCOUNT = 'src/domain/account';
 const ACCOUNT_INDEX = `${ACCOUNT}/index.ts`;
+const MONEY_WORDS = 'src/domain/money-words';
 
 const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
 
@@ -103,6 +104,8 @@ function violationOf(file: string, imported: string): string | undefined {
     imported !== ACCOUNT_INDEX
   )
     return `Import the rules of money from ${ACCOUNT_INDEX}.`;
+  if (isIn(file, 'src/domain') && !isIn(file, MONEY_WORDS) && isIn(imported, MONEY_WORDS))
+    return `No rule may depend on a sentence of ${MONEY_WORDS}.`;
   const [folder, allowed] = Object.entries(LAYERS).find(([one]) => isIn(file, `src/${one}`)) ?? [];
   if (folder === undefined || allowed === undefined) return undefined;
   if (placesOf(folder, allowed).some((place) => isIn(imported, `src/${place}`))) return undefined;

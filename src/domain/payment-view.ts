@@ -12,6 +12,7 @@ export interface Amounts {
   readonly disputed: number;
 }
 
+/** What the provider has kept so far. Unlike in the account's balance, a pending refund has not left yet. */
 export const netOf = ({ charged, refunded, disputed }: Amounts): number =>
   charged - refunded - disputed;
 

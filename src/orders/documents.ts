@@ -39,10 +39,10 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     row.money;
   const amountCaptured = amountCapturedOf(row, row.payment);
   const returnedRefunds = returnedRefundsIn(row.payment?.view);
-  const failedRefunds = row.failedRefunds
-    .filter(({ amountOwed }) => amountOwed > 0)
-    .map(({ refundId, amountOwed }) => ({ refundId, amountOwed }));
   const { debts, overpaid, moneyActions } = row;
+  const failedRefunds = debts.flatMap(({ refundId, actions, left }) =>
+    refundId !== undefined && actions.includes('refund') ? { refundId, amountOwed: left } : [],
+  );
   const ofPayment = debts.find(({ refundId }) => refundId === undefined);
   const workflowError = workflowErrorOf(row);
   return {

@@ -109,7 +109,7 @@ export function refundDocuments(
   { withCompensation = false } = {},
 ): RefundDocument[] {
   const order = withPayment(stored, rows, stored.payment);
-  const { matched, others } = order.money;
+  const { matched, others } = order.allocation;
   const own = rows.map((row) => {
     const reported = matched.get(row.id);
     const isPaidAnyway = moneyStepOf(row)?.state === 'refused' && reported?.status === 'succeeded';

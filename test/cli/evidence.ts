@@ -1,5 +1,5 @@
 /** Records of orders that agree with each other, for tests that plant a fault in them. */
-import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
+import { accountOf } from '../../src/domain/account/account.ts';
 import { responseOf } from '../../src/orders/responses.ts';
 import { stepKeys, stepsAfter } from '../../src/saga/common/index.ts';
 import type { SagaOutcome } from '../../src/saga/common/index.ts';
@@ -46,6 +46,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
   const isConfirmed = outcome.status === 'confirmed';
   const steps = stepsAfter(orderSaga, orderId, PLAN, outcome);
   const response = responseOf(outcome, orderId, WORKFLOW, ORDER);
+  const order = { input: ORDER, status: outcome.status, steps, createdAt: PLACED };
   return {
     order: {
       input: ORDER,
@@ -58,16 +59,12 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       metadata: {},
       cancelledBy: {},
       settledRefunds: [],
-      failedRefunds: [],
       moneyActions: [],
-      debts: [],
-      overpaid: [],
       stepNotes: null,
       attention: [],
       payment: null,
       returnable: [],
-      unpaidResolves: [],
-      money: moneyOf({ input: ORDER, status: outcome.status, steps }, [], null),
+      ...accountOf({ order, refunds: [], record: null }, ({ id }) => id),
       status: outcome.status,
       decision: isConfirmed ? 'keep' : 'undo',
       reason: isConfirmed ? null : outcome.reason,

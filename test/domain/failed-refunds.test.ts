@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { failedRefundsOf } from '../../src/domain/account/debts/failed-refunds.ts';
 import { withView } from '../../src/domain/account/facts/payment-record.ts';
 import { Story } from './money-story.ts';
 
 /** What each failed refund still owes, by its ID. The charge is 3,000. */
 function owedIn(story: Story): Record<string, number> {
-  const { order, own, record, money } = story.migrate();
-  const failed = failedRefundsOf(order, own, record, money, ({ id }) => id);
-  return Object.fromEntries(failed.map(({ refund, amountOwed }) => [refund.id, amountOwed]));
+  const { failedRefunds, allocation } = story.migrate().account;
+  return Object.fromEntries(
+    failedRefunds.map(({ refundId, left }) => [refundId, allocation.isDisputed ? 0 : left]),
+  );
 }
 
 const failed = (story: Story, amount: number): Story =>
@@ -119,12 +119,9 @@ describe('what failed refunds still owe, if all was stored before `accountSince`
 
   it('names its replacement in a cancelled order too', () => {
     const story = new Story('needs_attention').compensationSucceeds().refundEnds('failed');
-    const { order, own, record, money } = failed(
-      story.ownRefund(3_000).refundEnds('failed'),
-      500,
-    ).migrate();
+    failed(story.ownRefund(3_000).refundEnds('failed'), 500).migrate();
 
-    const replaced = failedRefundsOf(order, own, record, money, ({ id }) => id);
+    const replaced = story.account.failedRefunds;
 
     assert.deepEqual(
       replaced.map(({ replacedBy }) => replacedBy.map(({ id }) => id)),

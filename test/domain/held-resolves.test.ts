@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { dueOfCompensation } from '../../src/domain/account/allocation/held-resolves.ts';
+import { allocate } from '../../src/domain/account/allocation/allocate.ts';
+import { dueOfResolve } from '../../src/domain/account/allocation/held-resolves.ts';
 import { Story } from './money-story.ts';
 
 /** The status of each own refund, with what is due of a held one, and then the other refunds and `amountRefunded`. */
 function summaryOf(story: Story): string {
-  const { others, amountRefunded } = story.money;
+  const { others } = story.allocation;
+  const { amountRefunded } = story.money;
   const own = story.own.map(({ id, status }) => {
     const due = story.dues.get(id);
     return due ? `due ${due.amount}` : status;
@@ -203,7 +205,7 @@ describe('a held refund of a cancelled order of 3000 that has kept its money', (
 });
 
 describe('a held resolve of the compensation of an order of 3000', () => {
-  const dueOf = ({ order, record }: Story) => dueOfCompensation(order, record, false);
+  const dueOf = ({ allocation }: Story) => dueOfResolve(allocation, undefined);
 
   it('asks for what the provider holds, until that is nothing', () => {
     const story = new Story('needs_attention');
@@ -217,9 +219,10 @@ describe('a held resolve of the compensation of an order of 3000', () => {
 
   it('asks for the whole amount while a payment of unknown outcome cannot be read', () => {
     const order = { ...new Story('needs_attention').order, steps: [] };
+    const allocation = allocate({ order, refunds: [], record: null });
 
     assert.deepEqual(
-      [true, false].map((isStale) => dueOfCompensation(order, null, isStale).amount),
+      [true, false].map((isStale) => dueOfResolve(allocation, undefined, { isStale })?.amount),
       [3_000, 0],
     );
   });

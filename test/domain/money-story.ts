@@ -1,11 +1,9 @@
 /** One order's money without a database. Each event changes the stored facts as the product's own writes would. */
 import { accountOf } from '../../src/domain/account/account.ts';
 import type { Account } from '../../src/domain/account/account.ts';
-import {
-  dueOfResolve,
-  duesOfRefunds,
-  termsWith,
-} from '../../src/domain/account/allocation/held-resolves.ts';
+import { allocate } from '../../src/domain/account/allocation/allocate.ts';
+import type { Allocation } from '../../src/domain/account/allocation/allocate.ts';
+import { dueOfResolve, termsWith } from '../../src/domain/account/allocation/held-resolves.ts';
 import type { Due } from '../../src/domain/account/allocation/held-resolves.ts';
 import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
 import type { Money } from '../../src/domain/account/allocation/order-money.ts';
@@ -13,7 +11,7 @@ import { whyOwedAgain } from '../../src/domain/account/allocation/resolve-covers
 import type { Debt } from '../../src/domain/account/debts/debt.ts';
 import type { MoneyAction } from '../../src/domain/account/facts/money-actions.ts';
 import { hasCompensationEnded } from '../../src/domain/account/facts/order-facts.ts';
-import type { Hold, OrderFacts } from '../../src/domain/account/facts/order-facts.ts';
+import type { Facts, Hold, OrderFacts } from '../../src/domain/account/facts/order-facts.ts';
 import { withView } from '../../src/domain/account/facts/payment-record.ts';
 import type { PaymentRecord } from '../../src/domain/account/facts/payment-record.ts';
 import type { ResolveTerms } from '../../src/domain/account/facts/resolve-terms.ts';
@@ -58,6 +56,7 @@ export class Story {
     this.order = {
       input: { amountMinor: CHARGE },
       status,
+      createdAt: PLACED_AT,
       steps: [{ ...CHARGED, compensationState }],
     };
     this.#read();
@@ -67,17 +66,29 @@ export class Story {
     return this.views.at(-1)!;
   }
 
+  get facts(): Facts {
+    return { order: this.order, refunds: this.own, record: this.record };
+  }
+
+  get allocation(): Allocation {
+    return allocate(this.facts);
+  }
+
   get money(): Money {
-    return moneyOf(this.order, this.own, this.record);
+    return moneyOf(this.allocation);
+  }
+
+  /** The totals with another record of the payment. */
+  moneyWith(record: PaymentRecord | null): Money {
+    return moneyOf(allocate({ ...this.facts, record }));
   }
 
   get account(): Account {
-    return accountOf(this.order, this.own, this.record, ({ id }) => id);
+    return accountOf(this.facts, ({ id }) => id);
   }
 
   get movements(): Movement[] {
-    const order = { ...this.order, createdAt: PLACED_AT };
-    return movementsOf(order, this.own, this.record, this.#disputes);
+    return movementsOf(this.order, this.own, this.record, this.#disputes);
   }
 
   /** The debt of a refund, or without an ID that of the payment. */
@@ -208,16 +219,12 @@ export class Story {
   }
 
   get dues(): ReadonlyMap<string, Due> {
-    return duesOfRefunds(this.order, this.own, this.record);
+    return this.allocation.dues;
   }
 
   /** Pays outside the provider what is due of a stuck or held refund. */
   payRest(nth = this.own.length): this {
-    this.#takeEffect(
-      nth,
-      'paid outside',
-      dueOfResolve(this.order, this.own, this.record, `own-${nth}`)!,
-    );
+    this.#takeEffect(nth, 'paid outside', dueOfResolve(this.allocation, `own-${nth}`)!);
     return this.#read();
   }
 
@@ -326,7 +333,7 @@ export class Story {
     for (const [id, due] of this.dues)
       if (due.isPaid) this.#takeEffect(Number(id.replace('own-', '')), 'plain', due);
     if (this.order.hold && this.debt().left === 0) return this.resolveCompensation();
-    const { matched, covers } = this.money;
+    const { matched, covers } = this.allocation;
     for (const [index, { id, state, status }] of this.own.entries()) {
       const cover = covers.refunds.get(id);
       const hasFailed = cover

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
+import type { Allocation } from '../../src/domain/account/allocation/allocate.ts';
 import type { Money } from '../../src/domain/account/allocation/order-money.ts';
 import type { OwnRefund } from '../../src/domain/account/facts/order-facts.ts';
 import { withView } from '../../src/domain/account/facts/payment-record.ts';
@@ -104,7 +104,7 @@ type Shuffle = <Item>(items: readonly Item[]) => Item[];
 const ALL = { ...EVENTS, ...RESOLVES, ...HOLDS };
 
 /** A payment outside is not added to the call's own late refund, and counts no longer if that fails. */
-function paidOutsideFor({ id, key, amount, resolve }: OwnRefund, { covers }: Money): number {
+function paidOutsideFor({ id, key, amount, resolve }: OwnRefund, { covers }: Allocation): number {
   const { paidOutside, paidBy } = termsOf(resolve) ?? {};
   const isSent = covers.refunds.get(id)?.linked?.refundKey === key;
   return paidOutside && !isSent ? (paidBy?.outside ?? amount) : 0;
@@ -146,10 +146,10 @@ describe('the money of an order, after any events,', function () {
   });
 
   it('counts each unit once, and only if it was paid, when resolves are held', async () => {
-    await always({ ...EVENTS, ...HOLDS }, ({ money, view, own, order }) => {
+    await always({ ...EVENTS, ...HOLDS }, ({ money, allocation, view, own, order }) => {
       if (order.status !== 'confirmed') return;
       const paid = totalOf(view.providerRefunds.filter(({ status }) => status === 'succeeded'));
-      const outside = own.reduce((sum, one) => sum + paidOutsideFor(one, money), 0);
+      const outside = own.reduce((sum, one) => sum + paidOutsideFor(one, allocation), 0);
 
       assert.equal(money.amountRefunded, Math.min(CHARGE, paid + outside));
     });
@@ -164,19 +164,17 @@ describe('the money of an order, after any events,', function () {
   });
 
   it('adds up to the charge, and to more only if nothing is left to return', async () => {
-    await always(ALL, ({ money, order, own, view }) => {
+    await always(ALL, ({ money, allocation: { covers }, order, own, view }) => {
       // It does not record what it has settled.
-      const hasOldResolve = money.covers.compensation && !money.covers.compensation.resolve?.terms;
+      const hasOldResolve = covers.compensation && !covers.compensation.resolve?.terms;
       if (order.status === 'needs_attention' || hasOldResolve) return;
       const leftToDispute = own
         .filter(isLive)
-        .reduce((sum, { id }) => sum + (money.covers.refunds.get(id)?.disputed ?? 0), 0);
+        .reduce((sum, { id }) => sum + (covers.refunds.get(id)?.disputed ?? 0), 0);
       const elsewhere =
         order.status === 'confirmed'
           ? leftToDispute
-          : leftToDispute +
-            amountDisputed(view.dispute) +
-            (money.covers.compensation?.byOperator ?? 0);
+          : leftToDispute + amountDisputed(view.dispute) + (covers.compensation?.byOperator ?? 0);
 
       const total =
         money.amountRefunded +
@@ -191,7 +189,7 @@ describe('the money of an order, after any events,', function () {
 
   it('does not depend on the order in which the provider’s reports arrive', async () => {
     await always(ALL, (story, shuffle) => {
-      const { order, own, record, views } = story;
+      const { record, views } = story;
       const { followsCompensation } = record!;
       // The mirror had read the first view, and then gets all of them at once, in any order.
       const arrive = (reports: typeof views): PaymentRecord => {
@@ -203,21 +201,19 @@ describe('the money of an order, after any events,', function () {
         );
       };
 
-      assert.deepEqual(
-        amountsOf(moneyOf(order, own, arrive(shuffle(views)))),
-        amountsOf(story.money),
-      );
+      assert.deepEqual(amountsOf(story.moneyWith(arrive(shuffle(views)))), amountsOf(story.money));
     });
   });
 
   it('does not depend on the order in which a report lists its refunds', async () => {
-    await always(ALL, ({ order, own, record, view, money }, shuffle) => {
+    await always(ALL, (story, shuffle) => {
+      const { record, view, money } = story;
       const shuffled = {
         ...record!,
         view: { ...view, providerRefunds: shuffle(view.providerRefunds) },
       };
 
-      assert.deepEqual(amountsOf(moneyOf(order, own, shuffled)), amountsOf(money));
+      assert.deepEqual(amountsOf(story.moneyWith(shuffled)), amountsOf(money));
     });
   });
 });

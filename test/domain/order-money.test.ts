@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { allocate } from '../../src/domain/account/allocation/allocate.ts';
+import type { Allocation } from '../../src/domain/account/allocation/allocate.ts';
 import { moneyOf } from '../../src/domain/account/allocation/order-money.ts';
-import type { Money } from '../../src/domain/account/allocation/order-money.ts';
-import { unpaidResolvesOf } from '../../src/domain/account/checks/unpaid-resolves.ts';
 import { withView } from '../../src/domain/account/facts/payment-record.ts';
 import { Story } from './money-story.ts';
 
@@ -13,9 +13,10 @@ type Amounts = Partial<
   Record<'refunded' | 'pending' | 'settled' | 'resolved' | 'kept' | 'left', number>
 >;
 
-function amountsOf(money: Money): Amounts {
+function amountsOf(allocation: Allocation): Amounts {
+  const money = moneyOf(allocation);
   const { amountRefunded: refunded, amountPending: pending, amountSettled: settled } = money;
-  const resolved = money.covers.compensation?.byOperator ?? 0;
+  const resolved = allocation.covers.compensation?.byOperator ?? 0;
   const all = {
     refunded,
     pending,
@@ -36,7 +37,7 @@ function table(begin: () => Story, rows: readonly Row[]): void {
       const story = begin();
       for (const [happen, amounts] of events) {
         happen(story);
-        assert.deepEqual(amountsOf(story.money), amounts, `after ${happen.toString()}`);
+        assert.deepEqual(amountsOf(story.allocation), amounts, `after ${happen.toString()}`);
       }
     });
   }
@@ -206,9 +207,9 @@ describe('the money of an order of 3000', () => {
     const withoutDispute = { ...untouched, view: { ...story.view, dispute: null } };
 
     for (const record of [null, untouched, inquiry, withoutDispute]) {
-      const money = moneyOf(order, own, record);
-      assert.deepEqual(amountsOf(money), { left: 2_000 });
-      assert.equal(money.covers.refunds.get('own-1')?.dispute, 'stands');
+      const allocation = allocate({ order, refunds: own, record });
+      assert.deepEqual(amountsOf(allocation), { left: 2_000 });
+      assert.equal(allocation.covers.refunds.get('own-1')?.dispute, 'stands');
     }
   });
 
@@ -277,22 +278,20 @@ describe('the money of an order of 3000', () => {
         ],
       ] as const;
 
-      for (const [{ order, own, record, view }, amounts] of stories) {
+      for (const [{ facts, record, view }, amounts] of stories) {
         const newestFirst = { ...view, providerRefunds: view.providerRefunds.toReversed() };
-        const money = moneyOf(order, own, { ...record!, view: newestFirst });
+        const allocation = allocate({ ...facts, record: { ...record!, view: newestFirst } });
+        const { covers } = allocation;
 
-        assert.deepEqual(amountsOf(money), amounts);
-        assert.equal(
-          (money.covers.compensation ?? money.covers.refunds.get('own-1'))?.linked?.id,
-          're_1',
-        );
+        assert.deepEqual(amountsOf(allocation), amounts);
+        assert.equal((covers.compensation ?? covers.refunds.get('own-1'))?.linked?.id, 're_1');
       }
     });
 
     it('and links it with the refund that was resolved first', () => {
       const story = stuckRefund().stuckRefund(1_000).dashboardRefund(1_000);
 
-      const { covers } = story.resolveRefund('plain', 2).resolveRefund('plain', 1).money;
+      const { covers } = story.resolveRefund('plain', 2).resolveRefund('plain', 1).allocation;
 
       assert.deepEqual(
         ['own-1', 'own-2'].map((id) => covers.refunds.get(id)?.linked?.id),
@@ -436,10 +435,10 @@ describe('the money of an order of 3000', () => {
       const story = stuckCompensation();
       const before = story.record;
 
-      const { order } = story.compensationSucceeds();
+      const { facts } = story.compensationSucceeds();
 
       for (const record of [null, before]) {
-        assert.deepEqual(amountsOf(moneyOf(order, [], record)), { refunded: 3_000 });
+        assert.deepEqual(amountsOf(allocate({ ...facts, record })), { refunded: 3_000 });
       }
     });
 
@@ -449,17 +448,14 @@ describe('the money of an order of 3000', () => {
       const late = { view: story.views.at(-2)!, followsCompensation: false };
       const record = withView(story.record, late, story.tick());
 
-      assert.deepEqual(amountsOf(moneyOf(story.order, [], record)), UNTOUCHED);
+      assert.deepEqual(amountsOf(allocate({ ...story.facts, record })), UNTOUCHED);
     });
   });
 
   it('shows an unpaid resolve although a dashboard refund has paid another one', () => {
     const story = stuckRefund().stuckRefund(1_000);
     story.resolveRefund('plain', 1).resolveRefund('plain', 2);
-    const unpaid = () =>
-      unpaidResolvesOf({ ...story.order, createdAt: new Date(0) }, story.own, story.record).map(
-        ({ name }) => name,
-      );
+    const unpaid = () => story.account.unpaidResolves.map(({ name }) => name);
 
     story.dashboardRefund(1_000);
     assert.deepEqual(unpaid(), ['the refund own-2']);

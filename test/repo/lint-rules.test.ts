@@ -30,6 +30,9 @@ const RULES: Record<string, { reports: readonly Planted[]; allows: readonly Plan
       ['src/domain', "await import('~/src/orders/documents.ts');"],
       ['src/domain', "export type Name = import('~/src/orders/documents.ts').Name;"],
       ['src/domain', "import '~/src/orders/documents.ts';"],
+      ['src/domain/account/debts', value('~/src/domain/money-words/debt-words.ts')],
+      ['src/domain/money-words', type('~/src/domain/account/debts/debt.ts')],
+      ['src/money', value('~/src/domain/account/allocation/allocate.ts')],
       ['src/orders', value('~/src/saga/client/bound-saga.ts')],
       ['src/orders', value('~/src/workflows/place-order.ts')],
       ['src/services', value('~/src/saga/internal/temporal.ts')],
@@ -44,6 +47,8 @@ const RULES: Record<string, { reports: readonly Planted[]; allows: readonly Plan
     ],
     allows: [
       ['src/domain/deep', value('~/src/domain/money.ts')],
+      ['src/domain/money-words', type('~/src/domain/account/index.ts')],
+      ['src/console', value('~/src/domain/money-words/debt-words.ts')],
       ['src/domain', value('~/src/util/within.ts')],
       ['src/orders', value('~/src/saga/client/index.ts')],
       ['src/orders', value('~/src/saga/internal/temporal.ts')],

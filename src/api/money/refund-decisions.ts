@@ -1,5 +1,6 @@
 /** How an operator withdraws a refund, or says what has paid a failed one. */
-import type { Debt, Part } from '../../domain/account/index.ts';
+import { partsOfDecision } from '../../domain/account/index.ts';
+import type { Debt } from '../../domain/account/index.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { NewMoneyAction } from '../../orders/store/money-action-rows.ts';
@@ -82,13 +83,13 @@ export function decisionOf(
 ): NewMoneyAction {
   const refundId = request.call.sagaId;
   const debt = debtIn(order, request);
-  if (!debt?.actions.includes('decide'))
+  const failed = order.failedRefunds.find((one) => one.refundId === refundId);
+  if (!failed || !debt?.actions.includes('decide'))
     throw refused(
       order,
       `No later refund raises a question about it. ${stateInWords(order, debt)}`,
     );
-  const { questions = [], lacking = 0 } =
-    order.failedRefunds.find((one) => one.refundId === refundId) ?? {};
+  const { questions } = failed;
   for (const [field, ids] of Object.entries({ paidBy, inAdditionTo })) {
     const index = ids.findIndex((id) => !questions.some((one) => one.id === id));
     if (index >= 0)
@@ -96,21 +97,13 @@ export function decisionOf(
         `body/${field}/${index} is not a refund that this one asks about. Take the ids from its debt.next.about: ${questions.map(({ id }) => id).join(', ')}.`,
       );
   }
-
-  // $30 of $45 fails, and is repeated. Only $15 is `left` then, but the repeat has paid all $30.
-  let left = lacking;
-  const parts = questions
-    .filter(({ id }) => paidBy.includes(id))
-    .map(({ id, amount: unused }): Part => {
-      if (unused === 0)
-        throw refused(
-          order,
-          `All of ${id} pays other failed refunds. If this one is the same money, withdraw it.`,
-        );
-      const amount = Math.min(left, unused);
-      left -= amount;
-      return { id, amount };
-    });
+  const usedUp = questions.find(({ id, amount }) => paidBy.includes(id) && amount === 0);
+  if (usedUp)
+    throw refused(
+      order,
+      `All of ${usedUp.id} pays other failed refunds. If this one is the same money, withdraw it.`,
+    );
+  const parts = partsOfDecision(failed, paidBy);
   return {
     action: 'decide',
     refundId,

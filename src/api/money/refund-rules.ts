@@ -62,7 +62,7 @@ export function whyNotRefundable(
   if (isOnlyGoods) return whyNotReturnable(refund, order, support);
 
   if (!support.hasRefunds) return new Problem(API_PROBLEMS['refunds-not-supported'], { fields });
-  const { remainder: refundable, amountKept, dispute } = order.money;
+  const { refundable, amountKept, dispute } = order.money;
   if (order.decision !== null && rulesOutRefunds(dispute))
     return new Problem(API_PROBLEMS['order-disputed'], { fields });
   const notOwed = whyNotReplaceable(asked, refund, order);

@@ -39,9 +39,8 @@ export interface Outside {
  */
 export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside): number {
   const { due, amount, isTold } = outside;
-  const ofResolve = due && !due.isPending ? due.amount : 0;
-  const amountDue = due ? ofResolve : (debt.amountDue ?? 0);
-  if (amountDue === 0) throw outsideRefused(order, whyNothingIsDue(order, debt, outside));
+  const amountDue = due ? due.amountOutside : debt.amountDue;
+  if (!amountDue) throw outsideRefused(order, whyNothingIsDue(order, debt, outside));
   if (amount === amountDue || (amount === undefined && (isTold || amountDue === debt.amount)))
     return amountDue;
   const money = (minor: number): string => formatMoney(minor, order.input.currency);

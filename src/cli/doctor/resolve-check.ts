@@ -4,8 +4,6 @@ import { unpaidResolvesOf } from '../../domain/account/index.ts';
 import type { Resolved } from '../../domain/account/index.ts';
 import { createOrderPeriods } from '../../orders/store/order-periods.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
-import { toOwnRefund } from '../../orders/store/refund-rows.ts';
-import { createRefundStore } from '../../orders/store/refunds.ts';
 import { limitsOf } from '../../platform/config/config.ts';
 import type { Config } from '../../platform/config/config.ts';
 import { amountsOfLedger, readLedger } from '../evidence/evidence.ts';
@@ -38,16 +36,12 @@ async function owingOrders(config: Config, pool: pg.Pool): Promise<readonly stri
   const isRecent = ({ resolve }: Resolved): boolean => new Date(resolve?.at ?? 0) >= since;
   const resolved = await createOrderPeriods(pool, limitsOf(config)).resolvedSince(since);
   const owing = resolved.filter(({ unpaidResolves }) => unpaidResolves.some(isRecent));
-  const isPaid = await Promise.all(owing.map((order) => isPaidByLedger(config, pool, order)));
+  const isPaid = await Promise.all(owing.map((order) => isPaidByLedger(config, order)));
   return owing.filter((_, index) => !isPaid[index]).map(({ id }) => id);
 }
 
 /** Without the capability `changes`, an order has no view, and only the service's ledger can show the refund. */
-async function isPaidByLedger(
-  { payment }: Config,
-  pool: pg.Pool,
-  order: OrderRow,
-): Promise<boolean> {
+async function isPaidByLedger({ payment }: Config, order: OrderRow): Promise<boolean> {
   if (order.payment !== null) return false;
   const { id, tenant } = order;
   const ledger = await readLedger({ ...payment, tenant }, id).catch((error: unknown) => {
@@ -55,8 +49,6 @@ async function isPaidByLedger(
     return undefined;
   });
   if (ledger === undefined) return false;
-  const own = (await createRefundStore(pool).ofOrder(tenant, id)).map(toOwnRefund);
-  return (
-    unpaidResolvesOf(order, own, null, amountsOfLedger({ ledger, calls: undefined })).length === 0
-  );
+  const atProvider = amountsOfLedger({ ledger, calls: undefined });
+  return unpaidResolvesOf(order.allocation, atProvider).length === 0;
 }

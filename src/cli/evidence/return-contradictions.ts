@@ -1,46 +1,47 @@
 /** What the customer has got back. The sums come from the provider's records and the resolves, and not from the order's amounts. */
 import {
-  coversOf,
   dashboardRefundsSince,
   isPaidOutside,
   resolvedOf,
-  restOf,
   termsOf,
-  totalByOperator,
   viewAt,
   withView,
 } from '../../domain/account/index.ts';
-import type { Cover, PaymentRecord, Resolved } from '../../domain/account/index.ts';
+import type { Allocation, Cover, PaymentRecord, Resolved } from '../../domain/account/index.ts';
 import { amountDisputed } from '../../domain/dispute.ts';
 import { totalOf } from '../../domain/money.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
 import { isDashboardRefund, sameIn } from '../../domain/payment-view.ts';
 import { isLive } from '../../domain/refund.ts';
 import { documentOfReported } from '../../orders/refund-documents.ts';
-import { toOwnRefund } from '../../orders/store/refund-rows.ts';
+import { withPayment } from '../../orders/store/order-rows.ts';
 import { entriesOf, totalOf as totalInLedger } from './evidence.ts';
 import type { Evidence } from './evidence.ts';
 
 export const ASK = 'ask its operator whether they have paid';
 
 export function returnContradictions(evidence: Evidence): readonly string[] {
-  const record = currentRecord(evidence);
-  const all = resolvedOf(evidence.order, evidence.refunds.map(toOwnRefund), record);
+  const allocation = currentAllocation(evidence);
+  const { record } = allocation;
+  const all = resolvedOf(allocation);
   if (record === null) return excessByLedger(evidence, all);
   return [
     ...excess(record, all),
     ...unlinked(evidence, record, all),
     ...all.flatMap((one) => [...sentAnyway(one), ...blindShortfall(evidence, record, one)]),
-    ...disputeShortfall(evidence, record),
+    ...disputeShortfall(allocation),
   ];
 }
 
-/** What the order would store after a read of its payment now. Null if the service reports no view. */
-export function currentRecord({ order, charge }: Evidence): PaymentRecord | null {
-  if (charge.view === undefined) return null;
-  const view = { ...charge.view, version: Infinity };
-  return withView(order.payment, { view, followsCompensation: true }, new Date());
+/** The order's allocation after a read of its payment now. It has no record if the service reports no view. */
+export function currentAllocation({ order, refunds, charge }: Evidence): Allocation {
+  const view = charge.view && { ...charge.view, version: Infinity };
+  const record = view && withView(order.payment, { view, followsCompensation: true }, new Date());
+  return withPayment(order, refunds, record ?? null).allocation;
 }
+
+const byOperators = (covers: readonly Cover[]): number =>
+  covers.reduce((sum, { byOperator }) => sum + byOperator, 0);
 
 /** An open dispute does not count, because the shop can still counter it with its refunds. */
 function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
@@ -55,7 +56,7 @@ function excess({ view }: PaymentRecord, all: readonly Resolved[]): string[] {
 function excessByLedger({ payment }: Evidence, all: readonly Resolved[]): string[] {
   const paid = all.filter(({ resolve }) => isPaidOutside(resolve));
   const refunds = totalInLedger(entriesOf(payment, 'refund'));
-  return totalByOperator(paid) > 0
+  return byOperators(paid) > 0
     ? excessText(totalInLedger(entriesOf(payment, 'charge')), { refunds }, paid)
     : [];
 }
@@ -65,13 +66,13 @@ function excessText(
   byProvider: Readonly<Record<string, number>>,
   paid: readonly Cover[],
 ): string[] {
-  const ways = Object.entries({ ...byProvider, resolves: totalByOperator(paid) }).filter(
+  const ways = Object.entries({ ...byProvider, resolves: byOperators(paid) }).filter(
     ([, amount]) => amount > 0,
   );
   const returned = ways.reduce((sum, [, amount]) => sum + amount, 0);
   const how = ways.map(([way, amount]) => `${amount} by ${way}`).join(', ');
   // Without `paidOutside`, the operator may have paid with one of the refunds.
-  const unsure = totalByOperator(paid.filter(({ resolve }) => !isPaidOutside(resolve)));
+  const unsure = byOperators(paid.filter(({ resolve }) => !isPaidOutside(resolve)));
   const verb = returned - unsure > charged ? 'has' : 'may have';
   return returned > charged
     ? [`the order ${verb} returned ${returned}, more than its charge of ${charged}: ${how}`]
@@ -79,8 +80,10 @@ function excessText(
 }
 
 function unlinked({ order }: Evidence, record: PaymentRecord, all: readonly Resolved[]): string[] {
+  const taken = all.flatMap(({ parts = [] }) => parts);
   const isFree = (refund: ReportedRefund): boolean =>
-    restOf(refund, all) > 0 && !all.some(({ linked }) => linked === refund);
+    refund.amount > totalOf(taken.filter(({ id }) => id === refund.id)) &&
+    !all.some(({ linked }) => linked === refund);
   const isSettled = (refund: ReportedRefund): boolean =>
     order.settledRefunds.some(
       ({ refundId }) => refundId === documentOfReported(order, refund).refundId,
@@ -136,11 +139,10 @@ function blindShortfall({ order }: Evidence, record: PaymentRecord, resolved: Re
 }
 
 /** A resolve that was not held follows a dispute as a whole, although the dispute may be of less. */
-function disputeShortfall({ order, refunds }: Evidence, record: PaymentRecord): string[] {
-  const { dispute } = record.view;
-  const own = refunds.map(toOwnRefund);
-  const covers = coversOf(order, own, record).refunds;
-  const left = own.filter(isLive).reduce((sum, { id }) => sum + (covers.get(id)?.disputed ?? 0), 0);
+function disputeShortfall({ refunds, covers, dispute }: Allocation): string[] {
+  const left = refunds
+    .filter(isLive)
+    .reduce((sum, { id }) => sum + (covers.refunds.get(id)?.disputed ?? 0), 0);
   return dispute?.status === 'lost' && left > dispute.amount
     ? [
         `refunds of ${left} were resolved during a dispute, which has returned only ${dispute.amount}`,

@@ -57,6 +57,8 @@ function rowJson({
   waitMs,
   // oxlint-disable-next-line no-unused-vars -- it is not stored
   failedRefunds,
+  // oxlint-disable-next-line no-unused-vars -- it is not stored
+  allocation,
   // oxlint-disable-next-line no-unused-vars -- it belongs to the database
   accountSince,
   ...rest

@@ -1,5 +1,4 @@
 /** The events that follow from the payment service's view. Triggers write those that follow from a saga's own state. */
-import { refundsToJoin } from '../../domain/account/index.ts';
 import type { OtherRefund } from '../../domain/account/index.ts';
 import { isLive } from '../../domain/refund.ts';
 import { documentOfRow } from '../../orders/documents.ts';
@@ -7,7 +6,6 @@ import type { OrderDocument, RefundDocument, TemporalUi } from '../../orders/doc
 import { documentOfReported, refundDocuments } from '../../orders/refund-documents.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { Announced, NewEvent } from '../../orders/store/payments.ts';
-import { toOwnRefund } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 
 interface Topic {
@@ -68,7 +66,7 @@ function topicsOf(
   const { dispute, amountKept } = order.money;
   // oxlint-disable-next-line no-unused-vars -- a redaction would not erase it from a stored body
   const { workflowError, ...data } = documentOfRow(ui, order);
-  const topics = separateRefunds(order, refunds).flatMap((reported): Topic | [] => {
+  const topics = separateRefunds(order).flatMap((reported): Topic | [] => {
     const refund = documentOfReported(order, reported);
     // The own refund that has failed with this part reports that.
     if (reported.partOf && !isLive(reported) && !(refund.refundId in before)) return [];
@@ -130,16 +128,11 @@ function correctionsOf(
 }
 
 /** Leaves out a refund that a resolve may join to an open one. Otherwise two events would report the same money. */
-function separateRefunds(
-  { money, payment }: OrderRow,
-  refunds: readonly RefundRow[],
-): readonly OtherRefund[] {
-  const joinable = new Set(
-    refunds.flatMap((one) => refundsToJoin(toOwnRefund(one), payment)).map(({ id }) => id),
-  );
+function separateRefunds({ allocation, payment }: OrderRow): readonly OtherRefund[] {
+  const joinable = new Set([...allocation.joinable.values()].flat().map(({ id }) => id));
   const statuses = new Map(payment?.view.providerRefunds.map(({ id, status }) => [id, status]));
   // An event cannot be taken back, so a status that only a call suggests waits for the next read.
-  return money.others.filter(
+  return allocation.others.filter(
     ({ id, status, partOf }) =>
       partOf !== undefined || (!joinable.has(id) && statuses.get(id) === status),
   );

@@ -56,7 +56,7 @@ export function createPaymentMirror(
         const record = withView(state.order.payment, read, state.now);
         if (await cancelFor(state.order, whyMoneyIsGone(record.view), tx))
           state = (await store.read(orderId, tx)) ?? state;
-        const { matched, covers } = withPayment(state.order, refunds, record).money;
+        const { matched, covers } = withPayment(state.order, refunds, record).allocation;
         for (const refund of refunds) {
           const [same, cover] = [matched.get(refund.id), covers.refunds.get(refund.id)];
           const owedAgain = cover && whyOwedAgain(cover);

@@ -3,15 +3,15 @@
  *
  * The guard runs in the worker, because the payment service knows nothing of what operators have decided.
  */
-import { balanceAt, refundsThatStop, unusedIn } from '../../domain/account/index.ts';
 import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
 import { isOnlyAuthorized } from '../../domain/payment-steps.ts';
 import { refundUnder } from '../../domain/payment-view.ts';
 import { whyNotSent } from '../../orders/refund-documents.ts';
 import type { HeldCallStore, MoneyCall } from '../../orders/store/held-calls.ts';
+import { withPayment } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { MirrorState, PaymentStore } from '../../orders/store/payments.ts';
-import { moneyStepOf, toOwnRefund } from '../../orders/store/refund-rows.ts';
+import { moneyStepOf } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import { reasonOf } from '../../util/reason-of.ts';
 import type { PaymentUpdates } from '../mirror/payment-updates.ts';
@@ -91,8 +91,8 @@ export function createCallGuard(
       const message = `Not sent yet, because the payment cannot be read: ${reasonOf(cause)}`;
       return { type: FAILURES.stepUnknown, message, isRetryable: true, isAttempt: true };
     }
-    const unused = unusedIn(order, refunds.map(toOwnRefund), payment);
-    const stoppedBy = refundsThatStop(toOwnRefund(refund), payment, unused);
+    const stoppedBy =
+      withPayment(order, refunds, payment).allocation.stoppedBy.get(refund.id) ?? [];
     if (stoppedBy.length === 0) return undefined;
     const message = whyNotSent(stoppedBy, refund.input.currency);
     return { type: FAILURES.possibleDuplicate, message };
@@ -100,8 +100,6 @@ export function createCallGuard(
 
   async function mayMoveMoney(stored: OrderRow): Promise<boolean> {
     if (updates === undefined) return !isOnlyAuthorized(stored.steps ?? []);
-    const order = await updates.fresh(stored);
-    const view = order.payment && { ...order.payment.view, dispute: null };
-    return balanceAt(order, { view }) > 0;
+    return (await updates.fresh(stored)).allocation.balance.unrefunded > 0;
   }
 }

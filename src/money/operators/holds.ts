@@ -7,12 +7,7 @@
  */
 import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
-import {
-  dueOfCompensation,
-  dueOfResolve,
-  termsFor,
-  termsWith,
-} from '../../domain/account/index.ts';
+import { dueOfResolve, termsFor, termsWith } from '../../domain/account/index.ts';
 import type { Debt, Due, Hold } from '../../domain/account/index.ts';
 import type { Orders } from '../../orders/bind-orders.ts';
 import type { Refunds } from '../../orders/bind-refunds.ts';
@@ -21,7 +16,7 @@ import type { HeldCall, HeldCallStore, MoneyCall } from '../../orders/store/held
 import { addMoneyAction } from '../../orders/store/money-action-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import type { PaymentStore } from '../../orders/store/payments.ts';
-import { toOwnRefund, withdrawnResult } from '../../orders/store/refund-rows.ts';
+import { withdrawnResult } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
 import type { RefundStore } from '../../orders/store/refunds.ts';
 import { succeedsInTime } from '../../saga/internal/temporal.ts';
@@ -205,10 +200,7 @@ function lockedCallOf(order: OrderRow, rows: readonly RefundRow[], call: MoneyCa
     (one) => one.refundId === refundId && (one.state === 'stuck' || one.state === 'held'),
   );
   const dueOf: LockedCall['dueOf'] = (isStale, inAdditionTo) =>
-    debt &&
-    (refundId === undefined
-      ? dueOfCompensation(order, order.payment, isStale)
-      : dueOfResolve(order, rows.map(toOwnRefund), order.payment, refundId, inAdditionTo));
+    debt && dueOfResolve(order.allocation, refundId, { isStale, inAdditionTo });
   return { order, hold, debt, dueOf };
 }
 

@@ -1,10 +1,9 @@
-import { accountOf, unpaidResolvesOf } from '../../domain/account/index.ts';
+import { accountOf } from '../../domain/account/index.ts';
 import type {
   Account,
   Hold,
   MoneyAction,
   PaymentRecord,
-  Resolved,
   SettledRefund,
 } from '../../domain/account/index.ts';
 import { entriesIn } from '../../domain/added-steps.ts';
@@ -126,8 +125,6 @@ export interface OrderRow extends OrderRequest, Account {
   readonly hold?: Hold | undefined;
   readonly moneyActions: readonly MoneyAction[];
   readonly accountSince?: Date | undefined;
-  /** The resolves through the provider for which the stored view shows no refund. */
-  readonly unpaidResolves: readonly Resolved[];
   readonly partialCapture?: PartialCapture | undefined;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
@@ -163,13 +160,12 @@ export const refundsIn = (row: Columns): readonly RefundRow[] =>
 
 /** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(
-  order: Omit<OrderRow, keyof Account | 'payment' | 'returnable' | 'unpaidResolves'>,
+  order: Omit<OrderRow, keyof Account | 'payment' | 'returnable'>,
   refunds: readonly RefundRow[],
   payment: PaymentRecord | null,
 ): OrderRow {
-  const own = refunds.map(toOwnRefund);
-  const account = accountOf(order, own, payment, (one) => refundIdOf(order.id, one));
-  const unpaidResolves = unpaidResolvesOf(order, own, payment);
+  const facts = { order, refunds: refunds.map(toOwnRefund), record: payment };
+  const account = accountOf(facts, (one) => refundIdOf(order.id, one));
   const ofPayment = {
     'money-kept': account.money.amountKept > 0,
     'refund-returned': returnedRefundsIn(payment?.view).length > 0,
@@ -185,14 +181,7 @@ export function withPayment(
     .filter(({ status, input }) => input.restock && status !== 'cancelled')
     .flatMap(({ input }) => input.items ?? items);
   const returnable = order.status === 'confirmed' ? withoutUnits(items, returned) : [];
-  return {
-    ...order,
-    ...account,
-    payment,
-    unpaidResolves,
-    returnable,
-    attention: attention.sort(),
-  };
+  return { ...order, ...account, payment, returnable, attention: attention.sort() };
 }
 
 /** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */

@@ -1,4 +1,4 @@
-import { factOfStatus } from '../../domain/account/index.ts';
+import { withDisputeTime } from '../../domain/account/index.ts';
 import type { AnyRefund, Hold, OwnRefund, PaymentRecord } from '../../domain/account/index.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import type { ReportedRefund } from '../../domain/payment-contract.ts';
@@ -66,13 +66,8 @@ const PAYMENT = mappingOf<PaymentRecord>({
 export function paymentIn(row: Columns): PaymentRecord | null {
   const payment = row['payment'] as Columns | null | undefined;
   if (!payment) return null;
-  const record = PAYMENT.fromRow(payment);
-  const { view, seenAt } = record;
-  const fact = view.dispute && factOfStatus(view.dispute);
-  // Some stored records have the time of their dispute's status only in this column.
   const changedAt = (payment['dispute_changed_at'] as readonly string[] | null)?.at(-1);
-  if (!fact || fact in seenAt || changedAt === undefined) return record;
-  return { ...record, seenAt: { ...seenAt, [fact]: new Date(changedAt).toISOString() } };
+  return withDisputeTime(PAYMENT.fromRow(payment), changedAt);
 }
 
 /** What a refund repeats of its order, so that an email about it needs no further read. */

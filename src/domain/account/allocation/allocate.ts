@@ -1,41 +1,84 @@
-/** Which of the dashboard refunds' money pays no debt yet. */
-import type { ReportedRefund } from '../../payment-contract.ts';
+/**
+ * Which payment pays which debt. Each read of an order works this out once, and every other rule starts from it.
+ *
+ * A payment pays a debt only if the debt's own call made it, or an operator says so. Any other payment raises a question.
+ */
+import { rulesOutRefunds } from '../../dispute.ts';
+import { totalOf } from '../../money.ts';
+import type { OrderDispute, ReportedRefund } from '../../payment-contract.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { decidedPartOf } from '../facts/money-actions.ts';
+import { amountIn, decidedParts } from '../facts/money-actions.ts';
 import { asIfFinal, dashboardRefundsFor, isEnded } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import type { Facts, OwnRefund } from '../facts/order-facts.ts';
+import { providerRefundsOf } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
-import { coversOf, restOf } from './resolve-covers.ts';
+import { balanceOf } from './balance.ts';
+import type { Balance } from './balance.ts';
+import { shareAmongHolds } from './held-resolves.ts';
+import type { HeldMoney } from './held-resolves.ts';
+import { matchRefunds } from './matched-refunds.ts';
+import type { Matches } from './matched-refunds.ts';
+import { outsidePaymentsOf } from './outside-payments.ts';
+import type { OutsidePayment } from './outside-payments.ts';
+import { coversOf, partsOf } from './resolve-covers.ts';
+import type { Covers } from './resolve-covers.ts';
 
-/** What is left of a dashboard refund after resolves and decisions. Of $12, a resolve of $10 leaves $2. */
-export type Unused = (refund: ReportedRefund) => number;
-
-export function unusedIn(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-): Unused {
-  const covers = [...coversOf(order, refunds.map(asIfFinal), record).refunds.values()];
-  return (one) => Math.max(0, restOf(one, covers) - decidedPartOf(order.moneyActions, one.id));
+export interface Allocation extends Facts, Matches, HeldMoney {
+  readonly dispute: OrderDispute | null;
+  /** Whether that dispute rules out refunds. */
+  readonly isDisputed: boolean;
+  /** How the resolves count whose steps have ended. Amounts follow these. */
+  readonly covers: Covers;
+  /** The same with the resolves that a workflow has yet to take. Their money is no longer free. */
+  readonly finalCovers: Covers;
+  readonly outside: readonly OutsidePayment[];
+  readonly balance: Balance;
+  /** What resolves and decisions leave of each provider's refund, by its id. Of $12, a resolve of $10 leaves $2. */
+  readonly unused: ReadonlyMap<string, number>;
+  /** The live dashboard refunds that a resolve of an open own one could take, by the own one's id. */
+  readonly joinable: ReadonlyMap<string, readonly ReportedRefund[]>;
+  /**
+   * Those of them that keep it from being sent: all that are not used up. $10 and $5 are stuck, and a dashboard refund of
+   * $10 pays the resolve of the $10: the $5 may be sent. A repeat of a sent refund only asks for its state.
+   */
+  readonly stoppedBy: ReadonlyMap<string, readonly ReportedRefund[]>;
 }
 
-/** The live dashboard refunds that a resolve of an open own one could take. */
-export function refundsToJoin(own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] {
+export function allocate(facts: Facts): Allocation {
+  const { order, refunds, record } = facts;
+  const dispute = record?.view.dispute ?? null;
+  const covers = coversOf(facts);
+  const finalCovers = coversOf({ ...facts, refunds: refunds.map(asIfFinal) });
+  const matches = matchRefunds(facts, covers);
+  const outside = outsidePaymentsOf(finalCovers);
+  const balance = balanceOf(facts, matches, totalOf(outside));
+
+  const used = [...partsOf(finalCovers.refunds.values()), ...decidedParts(order.moneyActions)];
+  const unused = new Map(
+    providerRefundsOf(record).map(({ id, amount }) => [
+      id,
+      Math.max(0, amount - amountIn(used, id)),
+    ]),
+  );
+  const joinable = new Map(refunds.map((own) => [own.id, refundsToJoin(own, record)]));
+  const stoppedBy = new Map(
+    refunds
+      .filter(({ key }) => !refundUnder(key, record?.view))
+      .map(({ id }) => [id, joinable.get(id)?.filter((one) => unused.get(one.id)) ?? []]),
+  );
+  const known = { ...facts, ...matches, dispute, covers, finalCovers, outside, balance, unused };
+  return {
+    ...known,
+    ...shareAmongHolds(known),
+    isDisputed: rulesOutRefunds(dispute),
+    joinable,
+    stoppedBy,
+  };
+}
+
+function refundsToJoin(own: OwnRefund, record: PaymentRecord | null): ReportedRefund[] {
   const sent = refundUnder(own.key, record?.view);
   const isOpen = own.amount > 0 && isLive(own) && !isEnded(own);
   return isOpen && !(sent && isLive(sent)) ? dashboardRefundsFor(own, record).filter(isLive) : [];
 }
-
-/**
- * They also keep it from being sent, unless they are used up. $10 and $5 are stuck, and a dashboard refund of $10 pays
- * the resolve of the $10: the $5 may be sent. A repeat of a sent refund only asks for its state.
- */
-export const refundsThatStop = (
-  own: OwnRefund,
-  record: PaymentRecord | null,
-  unused: Unused,
-): ReportedRefund[] =>
-  refundUnder(own.key, record?.view)
-    ? []
-    : refundsToJoin(own, record).filter((one) => unused(one) > 0);

@@ -1,133 +1,182 @@
-/** Works out how much of each held resolve the provider shows. resolve-covers.ts defines the terms. */
+/** Works out how much of each held resolve the provider shows. */
 import { amountDisputed } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
 import { isDashboardRefund, refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { decidedPartOf } from '../facts/money-actions.ts';
+import { amountIn } from '../facts/money-actions.ts';
+import type { Part } from '../facts/money-actions.ts';
 import { asIfFinal, dashboardRefundsFor } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import type { Facts, OwnRefund } from '../facts/order-facts.ts';
 import { providerRefundsOf } from '../facts/payment-record.ts';
-import type { PaymentRecord } from '../facts/payment-record.ts';
 import { isPaidOutside } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
+import type { Allocation } from './allocate.ts';
 import { balanceAt } from './balance.ts';
-import { outsidePaymentsOf } from './outside-payments.ts';
-import { coversOf, restOf } from './resolve-covers.ts';
+import { listOf } from './resolve-covers.ts';
 
 export interface Due {
-  /** What is still to pay. It is never more than the provider's balance, less what was paid outside. */
+  /** What is still to pay. It is never more than the balance. */
   readonly amount: number;
   /** Whether the provider has paid all the money, or none is left to return. */
   readonly isPaid: boolean;
   /** A refund that counts for it is pending, and may still fail. */
   readonly isPending?: true;
+  /** What a refund's resolve may pay outside the provider: `amount`, unless a refund is pending. Absent if 0. */
+  readonly amountOutside?: number;
   /** The money that it shows so far. Absent if it shows none, and if that is the call's own refund. */
   readonly paidBy?: Omit<PaidBy, 'outside'>;
 }
 
-/** A compensation returns the provider's whole balance. @param isStale whether that may be more than is known. */
-export function dueOfCompensation(
-  order: OrderFacts,
-  record: PaymentRecord | null,
-  isStale: boolean,
-): Due {
-  const amount = balanceAt(order, {
-    view: record?.view ?? null,
-    ...(isStale && { paidOutside: true }),
-  });
-  return { amount, isPaid: amount === 0 };
+export interface HeldMoney {
+  /** What is due of each held refund, by its id. */
+  readonly dues: ReadonlyMap<string, Due>;
+  /** The parts of dashboard refunds that holds have taken so far. */
+  readonly heldParts: readonly Part[];
+  /** What earlier holds leave for each stuck refund, by its id. One without a hold comes after all holds. */
+  readonly freeFor: ReadonlyMap<string, FreeMoney>;
 }
 
-/** Shares the provider's money among the held resolves of own refunds, oldest first. @returns their dues by refund id. */
-export function duesOfRefunds(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-): Map<string, Due> {
-  const heldSince = ({ hold }: OwnRefund): string => hold?.at ?? '';
-  const held = refunds
-    .filter(waitsForMoney)
-    .sort((one, other) => heldSince(one).localeCompare(heldSince(other)));
-  if (held.length === 0) return new Map();
-  const free = freeMoneyOf(order, refunds, record, held[0]?.hold?.at ?? '');
-  const balance = record ? balanceAt(order, { view: record.view }) : Infinity;
-  const unreturned = Math.max(0, balance - free.paidOutside);
-  let unpromised = unreturned;
-  for (const { own, amount } of free.promised)
-    take(dashboardRefundsFor(own, record).filter(free.precedesHolds), amount);
-  return new Map(held.map((one) => [one.id, dueOf(one)]));
+/** What no resolve, decision or earlier hold counts. */
+interface FreeMoney {
+  /** Of each live dashboard refund, by its id. */
+  readonly refunds: ReadonlyMap<string, number>;
+  readonly disputed: number;
+  /** What is left of the balance to ask for. */
+  readonly unpromised: number;
+}
 
-  function dueOf(own: OwnRefund): Due {
-    const sent = refundUnder(own.key, record?.view);
-    if (sent?.status === 'succeeded') return { amount: 0, isPaid: true };
-    // The view may be older than the call's answer.
-    if (sent ? sent.status === 'pending' : own.isWaiting)
-      return { amount: 0, isPaid: false, isPending: true };
+type Known = Pick<Allocation, keyof Facts | 'dispute' | 'finalCovers' | 'balance' | 'unused'>;
 
-    const later = take(dashboardRefundsFor(own, record), own.amount);
-    const disputed = Math.min(free.disputed, own.amount - totalOf(later));
-    free.disputed -= disputed;
-    const rest = own.amount - totalOf(later) - disputed;
-    const amount = Math.min(rest, unpromised);
-    unpromised -= amount;
-    // A request for $10 of $45 did not know of an earlier dashboard refund of $40. Then $5 is due, and that refund pays $5.
-    const unnamed = providerRefundsOf(record).filter(({ id }) => !own.inAdditionTo?.includes(id));
-    const earlier = take(unnamed.reverse(), rest - amount);
-    const parts = [...later, ...earlier];
-    const isPending = providerRefundsOf(record).some(
-      ({ id, status }) => status === 'pending' && parts.some((part) => part.id === id),
-    );
-    const isPaid = !isPending && (rest === totalOf(earlier) || unreturned === 0);
-    const showsMoney = isPaid || parts.length > 0 || disputed > 0;
-    return {
-      amount,
-      isPaid,
-      ...(isPending && { isPending }),
-      ...(showsMoney && { paidBy: { refunds: parts, disputed } }),
+/** Shares the provider's money among the held resolves of own refunds, oldest first. */
+export function shareAmongHolds(known: Known): HeldMoney {
+  const stuck = known.refunds.filter((own) => asIfFinal(own).state === 'stuck');
+  const held = stuck
+    .flatMap((own) => (own.hold && !own.hold.withdraws ? { own, at: own.hold.at } : []))
+    .sort((one, other) => one.at.localeCompare(other.at));
+  const dues = new Map<string, Due>();
+  const freeFor = new Map<string, FreeMoney>();
+  let free = freeMoneyOf(known, held[0] ? Date.parse(held[0].at) : Infinity);
+  for (const { own } of held) {
+    const due = dueOf(known, own, free);
+    dues.set(own.id, due);
+    freeFor.set(own.id, free);
+    free = {
+      refunds: without(free.refunds, due.paidBy?.refunds ?? []),
+      disputed: free.disputed - (due.paidBy?.disputed ?? 0),
+      unpromised: free.unpromised - due.amount,
     };
   }
-
-  function take(candidates: readonly ReportedRefund[], wanted: number): PaidBy['refunds'] {
-    const parts: PaidBy['refunds'][number][] = [];
-    for (const { id } of candidates) {
-      const available = free.refunds.get(id) ?? 0;
-      const amount = Math.min(available, wanted - totalOf(parts));
-      if (amount <= 0) continue;
-      free.refunds.set(id, available - amount);
-      parts.push({ id, amount });
-    }
-    return parts;
-  }
+  for (const { id } of stuck) if (!dues.has(id)) freeFor.set(id, free);
+  const heldParts = [...dues.values()].flatMap(({ paidBy }) => paidBy?.refunds ?? []);
+  return { dues, heldParts, freeFor };
 }
 
-const waitsForMoney = ({ state, resolve, hold }: OwnRefund): boolean =>
-  state === 'stuck' && !resolve && hold !== undefined && !hold.terms && !hold.withdraws;
-
-/** A hold that is yet to be stored comes after all others. */
-const NEW_HOLD = { who: '', why: '', at: '9999-01-01T00:00:00.000Z' };
-
 /**
- * What would be due if an operator resolved a stuck refund now.
+ * What would be due if an operator resolved a stuck call now. A compensation returns the provider's whole balance.
  *
+ * @param refundId undefined for the compensation.
+ * @param isStale whether the provider may have charged more than is known.
  * @param inAdditionTo the dashboard refunds that the resolve declares to be other money.
  * @returns undefined unless the refund's call is stuck, and has no resolve that has taken effect.
  */
 export function dueOfResolve(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  refundId: string,
-  inAdditionTo: readonly string[] = [],
+  allocation: Allocation,
+  refundId: string | undefined,
+  {
+    isStale,
+    inAdditionTo = [],
+  }: {
+    readonly isStale?: boolean | undefined;
+    readonly inAdditionTo?: readonly string[] | undefined;
+  } = {},
 ): Due | undefined {
-  const asHeld = (own: OwnRefund): OwnRefund => ({
-    ...own,
-    hold: own.hold && !own.hold.withdraws ? own.hold : NEW_HOLD,
-    inAdditionTo: [...(own.inAdditionTo ?? []), ...inAdditionTo],
-  });
-  const all = refunds.map((own) => (own.id === refundId ? asHeld(own) : own));
-  return duesOfRefunds(order, all, record).get(refundId);
+  const { order, refunds, record, freeFor } = allocation;
+  if (refundId === undefined) {
+    const amount = balanceAt(order, {
+      view: record?.view ?? null,
+      ...(isStale && { paidOutside: true }),
+    });
+    return { amount, isPaid: amount === 0 };
+  }
+  const own = refunds.find(({ id }) => id === refundId);
+  const free = freeFor.get(refundId);
+  const named = [...(own?.inAdditionTo ?? []), ...inAdditionTo];
+  return own && free && dueOf(allocation, { ...own, inAdditionTo: named }, free);
 }
+
+function dueOf({ record, balance }: Known, own: OwnRefund, free: FreeMoney): Due {
+  const sent = refundUnder(own.key, record?.view);
+  if (sent?.status === 'succeeded') return { amount: 0, isPaid: true };
+  // The view may be older than the call's answer.
+  if (sent ? sent.status === 'pending' : own.isWaiting)
+    return { amount: 0, isPaid: false, isPending: true };
+
+  const later = take(free.refunds, dashboardRefundsFor(own, record), own.amount);
+  const disputed = Math.min(free.disputed, own.amount - totalOf(later));
+  const rest = own.amount - totalOf(later) - disputed;
+  const amount = Math.min(rest, free.unpromised);
+  // A request for $10 of $45 did not know of an earlier dashboard refund of $40. Then $5 is due, and that refund pays $5.
+  const reported = providerRefundsOf(record);
+  const unnamed = reported.filter(({ id }) => !own.inAdditionTo?.includes(id));
+  const earlier = take(without(free.refunds, later), unnamed.reverse(), rest - amount);
+  const parts = [...later, ...earlier];
+  const isPending = reported.some(
+    ({ id, status }) => status === 'pending' && amountIn(parts, id) > 0,
+  );
+  const isPaid = !isPending && (rest === totalOf(earlier) || balance.shown === 0);
+  const showsMoney = isPaid || parts.length > 0 || disputed > 0;
+  return {
+    amount,
+    isPaid,
+    ...(isPending ? { isPending } : amount > 0 && { amountOutside: amount }),
+    ...(showsMoney && { paidBy: { refunds: parts, disputed } }),
+  };
+}
+
+/**
+ * A resolve of $10 on an operator's word keeps its count without a refund. So a dashboard refund of $10 that follows a
+ * hold's instruction goes to the holds, and only an earlier one goes to that resolve first.
+ */
+function freeMoneyOf(known: Known, heldSinceMs: number): FreeMoney {
+  const { record, dispute, finalCovers, balance, unused } = known;
+  const precedesHolds = ({ createdAt }: ReportedRefund): boolean =>
+    Date.parse(createdAt) < heldSinceMs;
+  const linkedRefunds = new Set(listOf(finalCovers).map(({ linked }) => linked));
+  let refunds: FreeMoney['refunds'] = new Map(
+    providerRefundsOf(record)
+      .filter((one) => isDashboardRefund(one) && isLive(one))
+      .filter((one) => !precedesHolds(one) || !linkedRefunds.has(one))
+      .map(({ id }) => [id, unused.get(id) ?? 0]),
+  );
+  let disputed = amountDisputed(dispute);
+  for (const own of known.refunds.filter(isLive)) {
+    const cover = finalCovers.refunds.get(own.id);
+    disputed -= cover?.disputed ?? 0;
+    // A promise that no refund is linked with may have been paid in other amounts.
+    if (cover === undefined || cover.linked || isPaidOutside(cover.resolve)) continue;
+    const candidates = dashboardRefundsFor(own, record).filter(precedesHolds);
+    refunds = without(refunds, take(refunds, candidates, cover.byOperator));
+  }
+  return { refunds, disputed: Math.max(0, disputed), unpromised: balance.shown };
+}
+
+/** Takes up to `wanted` of the candidates' free money, in their order. */
+function take(
+  free: FreeMoney['refunds'],
+  candidates: readonly ReportedRefund[],
+  wanted: number,
+): Part[] {
+  const parts: Part[] = [];
+  for (const { id } of candidates) {
+    const amount = Math.min(free.get(id) ?? 0, wanted - totalOf(parts));
+    if (amount > 0) parts.push({ id, amount });
+  }
+  return parts;
+}
+
+const without = (free: FreeMoney['refunds'], parts: readonly Part[]): FreeMoney['refunds'] =>
+  new Map([...free].map(([id, amount]) => [id, amount - amountIn(parts, id)]));
 
 /**
  * Completes the terms of a refund's resolve with what has paid it. A payment outside always has `paidBy`, because it may be
@@ -143,58 +192,5 @@ export function termsWith(
     ...terms,
     ...(due && paidBy && { paidBy: { ...paidBy, outside: due.amount } }),
     ...(inAdditionTo && { inAdditionTo }),
-  };
-}
-
-/** The parts of dashboard refunds that holds have taken so far. */
-export const partsOfDues = (dues: ReadonlyMap<string, Due>): PaidBy['refunds'] =>
-  [...dues.values()].flatMap(({ paidBy }) => paidBy?.refunds ?? []);
-
-interface FreeMoney {
-  /** What no resolve or decision counts of each live dashboard refund, by id. */
-  readonly refunds: Map<string, number>;
-  disputed: number;
-  readonly paidOutside: number;
-  /** The resolves on an operator's word that no refund is linked with. They may have been paid in other amounts. */
-  readonly promised: readonly { readonly own: OwnRefund; readonly amount: number }[];
-  readonly precedesHolds: (refund: ReportedRefund) => boolean;
-}
-
-/**
- * A resolve of $10 on an operator's word keeps its count without a refund. So a dashboard refund of $10 that follows a
- * hold's instruction goes to the holds, and only an earlier one goes to that resolve first.
- */
-function freeMoneyOf(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  heldSince: string,
-): FreeMoney {
-  const final = refunds.map(asIfFinal);
-  const all = coversOf(order, final, record);
-  const covers = [...all.refunds.values(), ...all.settlements, all.compensation ?? []].flat();
-  const precedesHolds = ({ createdAt }: ReportedRefund): boolean =>
-    Date.parse(createdAt) < Date.parse(heldSince);
-  const free = providerRefundsOf(record)
-    .filter((one) => isDashboardRefund(one) && isLive(one))
-    .filter((one) => !precedesHolds(one) || !covers.some(({ linked }) => linked === one));
-  const live = final.filter(isLive).flatMap((own) => {
-    const cover = all.refunds.get(own.id);
-    return cover ? { own, ...cover } : [];
-  });
-  const disputed = live.reduce(
-    (rest, one) => rest - (one.disputed ?? 0),
-    amountDisputed(record?.view.dispute),
-  );
-  return {
-    refunds: new Map(
-      free.map((one) => [one.id, restOf(one, covers) - decidedPartOf(order.moneyActions, one.id)]),
-    ),
-    disputed: Math.max(0, disputed),
-    paidOutside: totalOf(outsidePaymentsOf(all)),
-    promised: live
-      .filter(({ linked, resolve }) => linked === undefined && !isPaidOutside(resolve))
-      .map(({ own, byOperator }) => ({ own, amount: byOperator })),
-    precedesHolds,
   };
 }

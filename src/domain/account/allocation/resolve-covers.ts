@@ -1,17 +1,4 @@
-/**
- * Works out how each resolve counts, by the rules in INTERNALS.md#the-money-of-a-resolve.
- *
- * The money rules in this folder use these terms:
- *
- * - An own refund was requested through the API. A dashboard refund was made at the provider.
- * - A resolve takes over a stuck refund or compensation. It is paid outside if the operator does not use the provider.
- * - A settlement is a resolve without a stuck call: of `money-kept`, or of a failed refund.
- * - A resolve's terms are what it stores: the payment's view at that moment, and whether it is paid outside. A signal
- *   that is sent through Temporal alone gets the stored view.
- * - A cover says how a resolve counts. Its part "by operator" counts as returned, although the provider does not report it.
- * - A linked refund is the provider's refund that is the same money as a resolve.
- * - A held resolve waits for the provider to show its money. Its terms then say which parts of that money are its own.
- */
+/** Works out how each resolve counts, by the rules in INTERNALS.md#the-money-of-a-resolve. */
 import type { Intervention } from '../../../saga/model/index.ts';
 import { rulesOutRefunds } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
@@ -21,9 +8,8 @@ import { failureCodeOf, isDashboardRefund, sameIn } from '../../payment-view.ts'
 import { isLive } from '../../refund.ts';
 import { followsOwnCall, viewAt } from '../facts/older-data.ts';
 import { dashboardRefundsLike, isEnded } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund, Settlement } from '../facts/order-facts.ts';
+import type { Facts, OwnRefund, Settlement } from '../facts/order-facts.ts';
 import { providerRefundsOf } from '../facts/payment-record.ts';
-import type { PaymentRecord } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
 import { balanceAt } from './balance.ts';
@@ -54,11 +40,7 @@ export interface Covers {
   readonly settlements: readonly Cover[];
 }
 
-export function coversOf(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-): Covers {
+export function coversOf({ order, refunds, record }: Facts): Covers {
   const reported = providerRefundsOf(record);
   const resolved = refunds.filter(isResolved);
   const partIds = new Set(
@@ -176,10 +158,12 @@ export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
   return dispute === 'won' ? 'charge_disputed' : failureCodeOf(linked);
 }
 
-/** What is left of a provider's refund after the parts that resolves have taken. */
-export const restOf = (refund: ReportedRefund, covers: Iterable<Cover>): number =>
-  refund.amount -
-  totalOf([...covers].flatMap(({ parts = [] }) => parts).filter(({ id }) => id === refund.id));
+export const listOf = ({ refunds, compensation, settlements }: Covers): Cover[] =>
+  [...refunds.values(), compensation ?? [], ...settlements].flat();
+
+/** The parts of dashboard refunds that resolves have taken. */
+export const partsOf = (covers: Iterable<Cover>): ReportedRefund[] =>
+  [...covers].flatMap(({ parts = [] }) => parts);
 
 export const totalByOperator = (covers: readonly Cover[]): number =>
   covers.reduce((sum, { byOperator }) => sum + byOperator, 0);

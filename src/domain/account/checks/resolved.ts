@@ -2,11 +2,10 @@
 import type { ReportedRefund } from '../../payment-contract.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { coversOf } from '../allocation/resolve-covers.ts';
+import type { Allocation } from '../allocation/allocate.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
 import { dashboardRefundsLike } from '../facts/order-facts.ts';
-import type { DatedOrder, OwnRefund } from '../facts/order-facts.ts';
-import type { PaymentRecord } from '../facts/payment-record.ts';
+import type { OwnRefund } from '../facts/order-facts.ts';
 
 export interface Resolved extends Cover {
   /** What was resolved, such as "the refund REF-…". */
@@ -21,12 +20,7 @@ export interface Resolved extends Cover {
   readonly hasCall: boolean;
 }
 
-export function resolvedOf(
-  order: DatedOrder,
-  own: readonly OwnRefund[],
-  record: PaymentRecord | null,
-): Resolved[] {
-  const covers = coversOf(order, own, record);
+export function resolvedOf({ order, refunds, record, covers }: Allocation): Resolved[] {
   const ofRefund = (refund: OwnRefund): Resolved[] => {
     const cover = covers.refunds.get(refund.id);
     if (cover === undefined) return [];
@@ -56,7 +50,7 @@ export function resolvedOf(
     hasCall,
   });
   return [
-    ...own.flatMap(ofRefund),
+    ...refunds.flatMap(ofRefund),
     ...(covers.compensation ? [ofPayment(covers.compensation, true)] : []),
     ...covers.settlements.map((one) => ofPayment(one, false)),
   ];

@@ -5,8 +5,9 @@ import type { PaymentView } from '../../payment-contract.ts';
 import { amountsOfView, netOf, sameIn } from '../../payment-view.ts';
 import type { Amounts } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { restOf, totalByOperator } from '../allocation/resolve-covers.ts';
-import type { DatedOrder, OwnRefund } from '../facts/order-facts.ts';
+import type { Allocation } from '../allocation/allocate.ts';
+import { partsOf, totalByOperator } from '../allocation/resolve-covers.ts';
+import { amountIn } from '../facts/money-actions.ts';
 import { dashboardRefundsSince } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
@@ -15,23 +16,20 @@ import type { Resolved } from './resolved.ts';
 
 /** @param withoutView what the provider shows, if `record` is null. By default, only the order's own calls have refunded. */
 export function unpaidResolvesOf(
-  order: DatedOrder,
-  own: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  withoutView: Amounts = {
-    charged: order.input.amountMinor,
-    refunded: refundedByCalls(own),
-    disputed: 0,
-  },
+  allocation: Allocation,
+  withoutView?: Amounts,
 ): readonly Resolved[] {
-  const all = resolvedOf(order, own, record);
+  const { order, refunds, record } = allocation;
+  const all = resolvedOf(allocation);
   const due = all.filter(isDue);
-  const atProvider = record ? amountsOfView(record.view) : withoutView;
-  const refunded = record
-    ? unlinkedRefunds(record, all)
-    : atProvider.refunded - refundedByCalls(own);
+  const byCalls = totalOf(refunds.filter((one) => isLive(one) && one.state === 'done'));
+  const assumed = { charged: order.input.amountMinor, refunded: byCalls, disputed: 0 };
+  const atProvider = record ? amountsOfView(record.view) : (withoutView ?? assumed);
+  const refunded = record ? unlinkedRefunds(record, all) : atProvider.refunded - byCalls;
   // A resolve's amount already leaves out a dispute that it knew of.
-  const disputed = due.some(wasDisputed) ? 0 : atProvider.disputed;
+  const disputed = due.some((one) => rulesOutRefunds(viewOf(one)?.dispute))
+    ? 0
+    : atProvider.disputed;
   return netOf(atProvider) <= 0 || refunded + disputed >= totalByOperator(due) ? [] : due;
 }
 
@@ -43,11 +41,6 @@ function isDue({ resolve, byOperator, isRepeatable }: Resolved): boolean {
 
 const viewOf = ({ resolve }: Resolved): PaymentView | null => termsOf(resolve)?.view ?? null;
 
-export const wasDisputed = (one: Resolved): boolean => rulesOutRefunds(viewOf(one)?.dispute);
-
-const refundedByCalls = (own: readonly OwnRefund[]): number =>
-  totalOf(own.filter((one) => isLive(one) && one.state === 'done'));
-
 /** Adds up the refunds that may be an operator's payment, although no resolve is linked with them. */
 function unlinkedRefunds(record: PaymentRecord, all: readonly Resolved[]): number {
   const candidates = all
@@ -56,5 +49,9 @@ function unlinkedRefunds(record: PaymentRecord, all: readonly Resolved[]): numbe
       dashboardRefundsSince(record, due.requestedAt).filter((one) => !sameIn(viewOf(due), one)),
     )
     .filter((one) => isLive(one) && !all.some(({ linked }) => linked === one));
-  return [...new Set(candidates)].reduce((sum, one) => sum + restOf(one, all), 0);
+  const parts = partsOf(all);
+  return [...new Set(candidates)].reduce(
+    (sum, { id, amount }) => sum + amount - amountIn(parts, id),
+    0,
+  );
 }

@@ -1,29 +1,24 @@
-/** The debt of a refund that has failed, or was withdrawn. */
+/** The debt of a refund that has failed. */
 import { totalOf } from '../../money.ts';
+import type { Allocation } from '../allocation/allocate.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
-import type { OwnRefund } from '../facts/order-facts.ts';
+import { actionsOn, settlementsOf } from '../facts/order-facts.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 import { actionsOf, doubtField, paymentsOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
 import type { FailedRefund } from './failed-refunds.ts';
-import { draw, laterRefunds, paymentsIn } from './instructions.ts';
-import type { Books } from './instructions.ts';
+import { laterRefunds, paymentsIn } from './instructions.ts';
+import type { Drawing } from './instructions.ts';
 
-export const debtOfWithdrawn = ({ id, amount, isInDoubt }: OwnRefund): Debt => ({
-  refundId: id,
-  state: 'closed',
-  amount,
-  paidBy: [],
-  left: 0,
-  next: { do: 'nothing', because: 'withdrawn', ...doubtField(isInDoubt ? 'call' : undefined) },
-  actions: [],
-});
-
-export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
+export function debtOfFailed(
+  allocation: Allocation,
+  failed: FailedRefund,
+  budget: number,
+): Drawing<Debt> {
   const { refund, refundId, left, disputed, replacedBy, questions } = failed;
-  const { order, money, isDisputed } = books;
-  const cover = money.covers.refunds.get(refund.id);
-  const settled = (order.settledRefunds ?? []).filter((one) => one.refundId === refundId);
+  const { order, covers, isDisputed } = allocation;
+  const cover = covers.refunds.get(refund.id);
+  const settled = settlementsOf(order, refundId);
   const paidBy = paymentsOf(
     ...(cover ? paymentsIn(cover).filter(({ kind }) => kind !== 'dispute') : []),
     { kind: 'dispute', amount: disputed },
@@ -34,19 +29,19 @@ export function debtOfFailed(books: Books, failed: FailedRefund): Debt {
   if (left === 0) return { ...debt, state: 'closed', next: afterPayment(), actions: [] };
 
   const about = questions.map(({ id }) => id);
-  const answered = (order.moneyActions ?? [])
-    .filter((one) => one.refundId === refundId)
-    .flatMap(({ inAdditionTo = [] }) => inAdditionTo);
-  const checkFirst = laterRefunds(books, new Date(refund.createdAt)).filter(
+  const answered = actionsOn(order, refundId).flatMap(({ inAdditionTo = [] }) => inAdditionTo);
+  const checkFirst = laterRefunds(allocation, new Date(refund.createdAt)).filter(
     (id) => ![...about, ...answered, ...replacedBy.map((part) => part.id)].includes(id),
   );
-  const isClear = about.length === 0 && !mayBePaid(cover) && draw(books, left) === left;
+  const isClear = about.length === 0 && !mayBePaid(cover);
   return {
     ...debt,
     state: 'failed',
-    next: isClear
-      ? { do: 'pay', amount: left, way: isDisputed ? 'outside' : 'refund', checkFirst }
-      : { do: 'decide', about, checkFirst },
+    draws: isClear ? left : 0,
+    next:
+      isClear && left <= budget
+        ? { do: 'pay', amount: left, way: isDisputed ? 'outside' : 'refund', checkFirst }
+        : { do: 'decide', about, checkFirst },
     actions: actionsOf({
       refund: !isDisputed,
       'pay-outside': about.length === 0,

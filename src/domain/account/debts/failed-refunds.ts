@@ -1,41 +1,32 @@
-/** What an order's failed refunds still owe its customer. resolve-covers.ts defines the terms. */
-import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
+/** What an order's failed refunds still owe its customer. */
+import { amountDisputed } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
 import { isLive } from '../../refund.ts';
-import { partsOfDues } from '../allocation/held-resolves.ts';
+import type { Allocation } from '../allocation/allocate.ts';
 import type { Money } from '../allocation/order-money.ts';
-import { decidedPartOf } from '../facts/money-actions.ts';
+import { amountIn, decidedParts } from '../facts/money-actions.ts';
 import type { Part } from '../facts/money-actions.ts';
-import { predatesAccount } from '../facts/older-data.ts';
-import type { OrderFacts, OwnRefund, SettledRefund } from '../facts/order-facts.ts';
-import type { PaymentRecord } from '../facts/payment-record.ts';
+import { paymentsBySum, predatesAccount } from '../facts/older-data.ts';
+import { actionsOn, settlementsOf } from '../facts/order-facts.ts';
+import type { OwnRefund, SettledRefund } from '../facts/order-facts.ts';
 import { follows, ofOther, ofOwn } from './refund-attempts.ts';
-import type { AnyRefund, Attempt, Failure } from './refund-attempts.ts';
+import type { AnyRefund, Attempt } from './refund-attempts.ts';
 
-export interface FailedRefund {
-  readonly refund: AnyRefund;
+/** Only `failedRefundsOf` changes one. */
+export interface FailedRefund extends Required<Attempt> {
   /** The ID that clients see. */
   readonly refundId: string;
-  /** What has not reached the customer, and nothing has replaced. */
-  readonly lacking: number;
-  /** What is owed of that: no more than is left of the charge, less a dispute. */
-  readonly left: number;
-  /** What a new refund may pay of that: nothing while a dispute rules out refunds. */
-  readonly amountOwed: number;
-  /** What a dispute has returned of it. */
-  readonly disputed: number;
-  /** The later refunds that have taken over a part of it or all. */
-  readonly replacedBy: readonly Part[];
   readonly isWithdrawn: boolean;
-  /** The later refunds of which nobody has said whether they are this money, each with what it could still pay. */
-  readonly questions: readonly Part[];
-}
-
-export interface Owed extends Attempt {
-  readonly refundId: string;
-  readonly failure: Failure;
-  amountOwed: number;
+  /** What has not reached the customer, and nothing has replaced. */
+  lacking: number;
+  /** What is owed of that: no more than is left of the charge, less a dispute. */
+  left: number;
+  /** What a dispute has returned of it. */
+  disputed: number;
+  /** The later refunds that have taken over a part of it or all. */
   readonly replacedBy: Part[];
+  /** The later refunds of which nobody has said whether they are this money, each with what it could still pay. */
+  questions: readonly Part[];
 }
 
 /**
@@ -45,148 +36,139 @@ export interface Owed extends Attempt {
  * @param refundIdOf gives the ID that clients see.
  */
 export function failedRefundsOf(
-  order: OrderFacts,
-  own: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  money: Money,
+  allocation: Allocation,
+  { remainder }: Money,
   refundIdOf: (refund: AnyRefund) => string,
 ): readonly FailedRefund[] {
-  if ([...own, ...money.others].every(isLive)) return [];
+  const { order, refunds: own, matched, others } = allocation;
+  if ([...own, ...others].every(isLive)) return [];
   // A withdrawn call was never owed, so it replaces nothing either, unless it has refunded all the same.
   const isVoid = ({ id, isWithdrawn }: OwnRefund): boolean =>
-    isWithdrawn === true && !isLive(money.matched.get(id) ?? { status: 'failed' });
+    isWithdrawn === true && !isLive(matched.get(id) ?? { status: 'failed' });
   const requested = own.filter((one) => !isVoid(one));
   const attempts = [
-    ...requested.map((one) => ofOwn(one, record, money)),
-    ...money.others
-      .filter(({ partOf }) => !partOf)
-      .map((one) => ofOther(one, order, requested, record, money)),
+    ...requested.map((one) => ofOwn(allocation, one)),
+    ...others.filter(({ partOf }) => !partOf).map((one) => ofOther(allocation, requested, one)),
   ].sort((one, other) => one.atMs - other.atMs);
-  const debts = attempts.flatMap(({ failure, ...attempt }): Owed | [] => {
+  const debts = attempts.flatMap(({ failure, ...attempt }): FailedRefund | [] => {
     if (failure === undefined) return [];
     const refundId = refundIdOf(attempt.refund);
-    return { ...attempt, refundId, failure, amountOwed: failure.amount, replacedBy: [] };
+    const isWithdrawn = actionsOn(order, refundId).some(({ action }) => action === 'withdraw');
+    const amounts = { lacking: 0, left: failure.amount, disputed: 0 };
+    return {
+      ...attempt,
+      failure,
+      refundId,
+      isWithdrawn,
+      ...amounts,
+      replacedBy: [],
+      questions: [],
+    };
   });
+
   const isOld = ({ refund, knownMs }: Attempt): boolean =>
     predatesAccount(order, knownMs) && !replacedIdOf(refund);
   const isOldSettlement = ({ at }: SettledRefund): boolean =>
     predatesAccount(order, Date.parse(at));
-  const settled = order.settledRefunds ?? [];
-  replaceBySum(debts, attempts.filter(isOld), settled.filter(isOldSettlement));
+  const oldSettlements = (order.settledRefunds ?? []).filter(isOldSettlement);
+  for (const { pays, amount, id } of paymentsBySum(
+    debts,
+    attempts.filter(isOld),
+    oldSettlements,
+    follows,
+  ))
+    repay(pays, amount, id);
 
-  const actionsOn = ({ refundId }: Owed) =>
-    (order.moneyActions ?? []).filter((one) => one.refundId === refundId);
-  const isWithdrawn = (debt: Owed): boolean =>
-    actionsOn(debt).some(({ action }) => action === 'withdraw');
   for (const debt of debts) {
     const named = [
       ...requested.filter(({ replaces }) => replaces === debt.refundId),
-      ...actionsOn(debt)
-        .flatMap(({ paidBy = [] }) => paidBy)
-        .filter(({ id }) => !own.some((one) => one.id === id && isVoid(one))),
+      ...decidedParts(actionsOn(order, debt.refundId)).filter(
+        ({ id }) => !own.some((one) => one.id === id && isVoid(one)),
+      ),
     ];
-    for (const part of named) replace([debt], part);
-    const outside = settled.filter(
-      (one) => one.refundId === debt.refundId && !isOldSettlement(one),
-    );
-    repay([debt], isWithdrawn(debt) ? Infinity : totalOf(outside));
+    for (const { id, amount } of named) repay([debt], amount, id);
+    const outside = settlementsOf(order, debt.refundId).filter((one) => !isOldSettlement(one));
+    repay([debt], debt.isWithdrawn ? Infinity : totalOf(outside));
+    debt.lacking = debt.left;
   }
 
   // $10 of $45 has failed, and $40 is refunded: $5 is owed. A cancelled order shows its debt as `amountKept`.
-  const lacking = new Map(debts.map((debt) => [debt, debt.amountOwed]));
-  const owed = debts.reduce((sum, { amountOwed }) => sum + amountOwed, 0);
-  repay(debts, owed - (order.status === 'confirmed' ? money.remainder : 0));
-  const disputed = repay(debts, unusedOfDispute(own, money));
+  const owed = debts.reduce((sum, { left }) => sum + left, 0);
+  repay(debts, owed - (order.status === 'confirmed' ? remainder : 0));
+  for (const [debt, part] of repay(debts, unusedOfDispute(allocation))) debt.disputed = part;
 
-  const heldParts = partsOfDues(money.dues);
   const unnamed = attempts
     .filter((one) => !isOld(one) && !replacedIdOf(one.refund))
-    .filter(({ refund }) => !debts.some((debt) => debt.refund === refund && isWithdrawn(debt)))
-    .map((one) => ({
-      ...one,
-      unheld: one.refund.amount - totalOf(heldParts.filter(({ id }) => id === one.refund.id)),
-    }))
-    .filter(({ unheld }) => unheld > 0);
-  return debts.map((debt) => {
-    const answered = actionsOn(debt).flatMap(({ paidBy = [], inAdditionTo = [] }) => [
-      ...paidBy.map(({ id }) => id),
-      ...inAdditionTo,
-    ]);
-    const questions = unnamed
-      .filter((one) => follows(one, debt) && !answered.includes(one.refund.id))
-      .map(({ refund: { id }, unheld }) => ({
-        id,
-        amount: Math.max(0, unheld - decidedPartOf(order.moneyActions, id)),
-      }));
-    const { refund, refundId, amountOwed: left, replacedBy } = debt;
-    return {
-      refund,
-      refundId,
-      lacking: lacking.get(debt) ?? 0,
-      left,
-      amountOwed: rulesOutRefunds(money.dispute) ? 0 : left,
-      disputed: disputed.get(debt) ?? 0,
-      replacedBy,
-      isWithdrawn: isWithdrawn(debt),
-      questions,
-    };
-  });
+    .filter(({ refund }) => !debts.some((debt) => debt.refund === refund && debt.isWithdrawn));
+  for (const debt of debts) debt.questions = questionsOf(allocation, debt, unnamed);
+  return debts;
+}
+
+/**
+ * What a decision stores if these refunds have paid a failed one. $30 of $45 fails, and is repeated. Only $15 is `left`
+ * then, but the repeat has paid all $30.
+ */
+export function partsOfDecision(
+  { lacking, questions }: FailedRefund,
+  paidBy: readonly string[],
+): Part[] {
+  const parts: Part[] = [];
+  for (const { id, amount } of questions)
+    if (paidBy.includes(id)) parts.push({ id, amount: Math.min(amount, lacking - totalOf(parts)) });
+  return parts;
+}
+
+function questionsOf(
+  { order, heldParts }: Allocation,
+  debt: FailedRefund,
+  unnamed: readonly Attempt[],
+): Part[] {
+  const answered = actionsOn(order, debt.refundId).flatMap(({ paidBy = [], inAdditionTo = [] }) => [
+    ...paidBy.map(({ id }) => id),
+    ...inAdditionTo,
+  ]);
+  const decided = decidedParts(order.moneyActions);
+  return unnamed
+    .filter((one) => follows(one, debt) && !answered.includes(one.refund.id))
+    .flatMap(({ refund: { id, amount } }) => {
+      const unheld = amount - amountIn(heldParts, id);
+      return unheld > 0 ? { id, amount: Math.max(0, unheld - amountIn(decided, id)) } : [];
+    });
 }
 
 /** $10 has failed, and $3 is disputed: $7 is owed. If a resolve counts those $3 already, $10 is. */
-function unusedOfDispute(own: readonly OwnRefund[], { dispute, covers, dues }: Money): number {
-  return own
+const unusedOfDispute = ({ refunds, dispute, covers, dues }: Allocation): number =>
+  refunds
     .filter(isLive)
     .reduce(
       (rest, { id }) =>
         rest - (covers.refunds.get(id)?.disputed ?? dues.get(id)?.paidBy?.disputed ?? 0),
       amountDisputed(dispute),
     );
-}
 
 const replacedIdOf = (refund: AnyRefund): string | undefined =>
   'key' in refund ? refund.replaces : undefined;
 
 /**
- * Stored refunds from before `accountSince` name no debt, and keep the count that they had: they replace the earlier
- * failures by their sum, the oldest first. After failures of $5 and $7, a refund of $6 leaves $6 of the $7 owed.
+ * Takes an amount off the debts, in their order.
+ *
+ * @param id the refund that so replaces them, if it is one.
+ * @returns those that it has lowered, and by how much.
  */
-function replaceBySum(
-  debts: readonly Owed[],
-  attempts: readonly Attempt[],
-  settled: readonly SettledRefund[],
-): void {
-  const events = [...attempts, ...settled.map((one) => ({ ...one, atMs: Date.parse(one.at) }))];
-  for (const event of events.sort((one, other) => one.atMs - other.atMs)) {
-    const earlier = debts.filter(({ atMs }) => atMs <= event.atMs);
-    if ('refund' in event) {
-      replace(
-        earlier.filter((debt) => follows(event, debt)),
-        event.refund,
-      );
-      continue;
-    }
-    // If the $10 that it names was replaced, it stands for the replacement that has failed since.
-    const named = earlier.filter(({ refundId }) => refundId === event.refundId);
-    const failed = earlier.filter(({ failure }) => failure.knownMs <= event.atMs);
-    repay([...named, ...failed], event.amount);
-  }
-}
-
-function replace(debts: readonly Owed[], { id, amount }: Part): void {
-  for (const [debt, part] of repay(debts, amount)) debt.replacedBy.push({ id, amount: part });
-}
-
-/** Takes an amount off the debts, in their order. @returns those that it has lowered, and by how much. */
-function repay(debts: readonly Owed[], amount: number): Map<Owed, number> {
-  const lowered = new Map<Owed, number>();
+function repay(
+  debts: readonly FailedRefund[],
+  amount: number,
+  id?: string,
+): Map<FailedRefund, number> {
+  const lowered = new Map<FailedRefund, number>();
   let rest = amount;
   for (const debt of debts) {
-    const part = Math.min(rest, debt.amountOwed);
+    const part = Math.min(rest, debt.left);
     if (part <= 0) continue;
-    debt.amountOwed -= part;
+    debt.left -= part;
     rest -= part;
     lowered.set(debt, part);
+    if (id !== undefined) debt.replacedBy.push({ id, amount: part });
   }
   return lowered;
 }

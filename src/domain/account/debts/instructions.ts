@@ -1,79 +1,22 @@
-/** What the rules of all debts share. */
-import { rulesOutRefunds } from '../../dispute.ts';
-import { totalOf } from '../../money.ts';
+/** The instructions that several kinds of debt share. */
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { unusedIn } from '../allocation/allocate.ts';
-import type { Unused } from '../allocation/allocate.ts';
-import { balanceAt } from '../allocation/balance.ts';
+import type { Allocation } from '../allocation/allocate.ts';
 import type { Due } from '../allocation/held-resolves.ts';
-import type { Money } from '../allocation/order-money.ts';
-import { outsidePaymentsOf } from '../allocation/outside-payments.ts';
-import type { OutsidePayment } from '../allocation/outside-payments.ts';
-import { coversOf } from '../allocation/resolve-covers.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
-import { asIfFinal } from '../facts/order-facts.ts';
-import type { Hold, OrderFacts, OwnRefund } from '../facts/order-facts.ts';
-import type { PaymentRecord } from '../facts/payment-record.ts';
+import { decidedParts } from '../facts/money-actions.ts';
+import type { Hold, OwnRefund } from '../facts/order-facts.ts';
 import { isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
 import { doubtField, paymentsOf } from './debt.ts';
-import type { DebtPayment, Doubt, Next } from './debt.ts';
+import type { Debt, DebtPayment, Doubt, Next } from './debt.ts';
 
-export interface Books {
-  readonly order: OrderFacts;
-  readonly refunds: readonly OwnRefund[];
-  readonly record: PaymentRecord | null;
-  readonly money: Money;
-  readonly unused: Unused;
-  readonly outside: readonly OutsidePayment[];
-  /** Whether a dispute rules out refunds. */
-  readonly isDisputed: boolean;
-  /**
-   * What instructions may still ask for. Each takes its amount off, so together they never return more than the charge.
-   * Of $45, a dashboard refund of $30 and a hold of $10 leave $5, so a stuck $10 is not retried.
-   */
-  budget: number;
-}
+/** Adds what an instruction takes from the budget, which debts.ts keeps. */
+export type Drawing<Result> = Result & { readonly draws?: number };
 
-export function booksOf(
-  order: OrderFacts,
-  refunds: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  money: Money,
-): Books {
-  const outside = outsidePaymentsOf(coversOf(order, refunds.map(asIfFinal), record));
-  const view = record?.view ?? null;
-  // A call can end after the view was read.
-  const paidSince = refunds.filter(
-    (own) => own.state === 'done' && isLive(own) && !refundUnder(own.key, view),
-  );
-  const failedSince = refunds.filter(({ id, key }) => {
-    const sent = refundUnder(key, view);
-    return sent && isLive(sent) && money.matched.get(id)?.status === 'failed';
-  });
-  const balance =
-    balanceAt(order, { view, paidOutside: true }) - totalOf(paidSince) + totalOf(failedSince);
-  return {
-    order,
-    refunds,
-    record,
-    money,
-    unused: unusedIn(order, refunds, record),
-    outside,
-    isDisputed: rulesOutRefunds(money.dispute),
-    budget: Math.max(0, balance - totalOf(outside) - totalOf([...money.dues.values()])),
-  };
-}
-
-/** Takes an amount off the budget. @returns as much of it as there was. */
-export function draw(books: Books, wanted: number): number {
-  const amount = Math.min(wanted, books.budget);
-  books.budget -= amount;
-  return amount;
-}
+export type Instruction = Drawing<Pick<Debt, 'next'>>;
 
 /** Nothing is left to return. */
-export const nothingLeft = ({ isDisputed }: Books): Next => ({
+export const nothingLeft = ({ isDisputed }: Allocation): Next => ({
   do: 'nothing',
   because: isDisputed ? 'disputed' : 'paid',
 });
@@ -83,31 +26,33 @@ export const nothingLeft = ({ isDisputed }: Books): Next => ({
  * at the provider shrinks to $4 if the provider has only $4 left.
  */
 export function takenOn(
-  books: Books,
+  allocation: Allocation,
+  budget: number,
   { resolve, byOperator }: Pick<Cover, 'resolve' | 'byOperator'>,
   doubt: Doubt | undefined,
   checkFirst: readonly string[] = [],
-): Next {
+): Instruction {
   const isOutside = isPaidOutside(resolve);
-  const amount = isOutside ? byOperator : draw(books, byOperator);
-  if (amount === 0) return nothingLeft(books);
+  const amount = isOutside ? byOperator : Math.min(byOperator, budget);
+  if (amount === 0) return { next: nothingLeft(allocation) };
+  const draws = isOutside ? 0 : amount;
   const payable = {
     amount,
-    way: isOutside || books.isDisputed ? 'outside' : 'dashboard',
+    way: isOutside || allocation.isDisputed ? 'outside' : 'dashboard',
     checkFirst,
     ...doubtField(doubt ?? (termsOf(resolve)?.isStale && 'read')),
   } as const;
   // A restore has lost the call's result, or its resolve.
-  if (resolve === undefined) return { do: 'pay', doubt: 'call', ...payable };
-  return { do: 'taken-on', ...payable, who: resolve.who, at: resolve.at };
+  if (resolve === undefined) return { next: { do: 'pay', doubt: 'call', ...payable }, draws };
+  return { next: { do: 'taken-on', ...payable, who: resolve.who, at: resolve.at }, draws };
 }
 
 /**
  * The refunds that were requested after a debt, and name none. $10 is stuck, and support refunds $10 again: a retry
  * would make it $20. One that is stuck itself has paid nothing, and gets this check in its turn.
  */
-export function laterRefunds({ order, refunds, record }: Books, since: Date): string[] {
-  const decided = (order.moneyActions ?? []).flatMap(({ paidBy = [] }) => paidBy);
+export function laterRefunds({ order, refunds, record }: Allocation, since: Date): string[] {
+  const decided = decidedParts(order.moneyActions);
   const isUnsent = ({ key, state, hold, resolve }: OwnRefund): boolean =>
     state === 'stuck' &&
     (!hold || hold.withdraws === true) &&
@@ -127,7 +72,7 @@ export const WAIT_FOR_PROVIDER: Next = { do: 'wait', because: 'pending' };
 
 /** The provider refunds no disputed payment. If $3 is disputed, the other $7 of a held $10 goes outside. */
 export function whileHeld(
-  { isDisputed }: Books,
+  { isDisputed }: Allocation,
   hold: Hold,
   { amount, isPending }: Due,
   checkFirst: readonly string[] = [],

@@ -3,10 +3,11 @@ import type { StepRecord } from '../../../saga/model/index.ts';
 import { amountDisputed } from '../../dispute.ts';
 import { isKnownCharged, isOnlyAuthorized, paymentStepOf, resolveOf } from '../../payment-steps.ts';
 import { isLive } from '../../refund.ts';
+import type { Allocation } from '../allocation/allocate.ts';
 import { balanceAt } from '../allocation/balance.ts';
-import { dueOfCompensation } from '../allocation/held-resolves.ts';
+import { dueOfResolve } from '../allocation/held-resolves.ts';
+import type { Money } from '../allocation/order-money.ts';
 import { lateCompensations } from '../allocation/outside-payments.ts';
-import type { Cover } from '../allocation/resolve-covers.ts';
 import { amountCapturedOf } from '../facts/order-facts.ts';
 import { providerRefundsOf } from '../facts/payment-record.ts';
 import { isPaidOutside } from '../facts/resolve-terms.ts';
@@ -19,16 +20,20 @@ import {
   WAIT_FOR_PROVIDER,
   whileHeld,
 } from './instructions.ts';
-import type { Books } from './instructions.ts';
+import type { Drawing, Instruction } from './instructions.ts';
 
-type State = Omit<Debt, 'amount' | 'paidBy'>;
+type State = Drawing<Omit<Debt, 'amount' | 'paidBy'>>;
 
 /** @returns undefined unless the compensation has needed an operator, or its money has come back. */
-export function debtOfPayment(books: Books): Debt | undefined {
-  const { order, record, money } = books;
+export function debtOfPayment(
+  allocation: Allocation,
+  money: Money,
+  budget: number,
+): Drawing<Debt> | undefined {
+  const { order, record } = allocation;
   const step = paymentStepOf(order);
   if (step === undefined || order.status === 'confirmed') return undefined;
-  const { compensation, settlements } = money.covers;
+  const { compensation, settlements } = allocation.covers;
   const covers = [
     ...(compensation ? [compensation] : []),
     ...settlements.filter(({ resolve }) => !(resolve && 'refundId' in resolve)),
@@ -48,15 +53,36 @@ export function debtOfPayment(books: Books): Debt | undefined {
   return { amount, paidBy, ...stateOf(step) };
 
   function stateOf(payment: StepRecord): State {
-    if (isStuck) return whileStuck(books, payment);
-    if (money.amountKept > 0) return whileKept(books);
-    const next = afterEnd(books, payment, covers, amount);
-    return { state: 'closed', left: 0, next, actions: [] };
+    if (isStuck) return whileStuck(allocation, payment);
+    if (money.amountKept > 0) return whileKept(allocation, money);
+    return { state: 'closed', left: 0, ...afterEnd(payment), actions: [] };
+  }
+
+  function afterEnd({ outcomeUnknown }: StepRecord): Instruction {
+    // It becomes `money-kept` once the other compensations have ended.
+    if (order.status !== 'cancelled' && money.owed > 0) return { next: WAIT_FOR_CALL };
+    const isKnown =
+      isKnownCharged(order.steps ?? []) ||
+      Boolean(record?.view.amountCharged) ||
+      ['voided', 'declined'].includes(record?.view.state ?? '');
+    if (compensation && !isKnown) {
+      const doubt = order.partialCapture ? 'capture' : 'charge';
+      // The budget has nothing of a charge that is not known.
+      return {
+        next: takenOn(allocation, amount, { ...compensation, byOperator: amount }, doubt).next,
+      };
+    }
+    const last = covers.findLast(({ byOperator }) => byOperator > 0);
+    const doubt = last === compensation && outcomeUnknown ? 'call' : undefined;
+    const promise = last && takenOn(allocation, budget, last, doubt);
+    if (promise && promise.next.do !== 'nothing') return promise;
+    if (allocation.refunds.some(isLive)) return { next: { do: 'nothing', because: 'replaced' } };
+    return { next: money.amountPending > 0 ? WAIT_FOR_PROVIDER : nothingLeft(allocation) };
   }
 }
 
-function whileStuck(books: Books, step: StepRecord): State {
-  const { order, record, money, isDisputed } = books;
+function whileStuck(allocation: Allocation, step: StepRecord): State {
+  const { order, record, others, isDisputed } = allocation;
   const { hold, partialCapture } = order;
   const view = record?.view ?? null;
   // Without a view, a payment whose call got no response may be charged.
@@ -77,19 +103,18 @@ function whileStuck(books: Books, step: StepRecord): State {
   };
 
   function nextOf(): Next {
-    if (hold) {
-      const due = dueOfCompensation(order, record, hold.paymentUnread === true);
-      return whileHeld(books, hold, { ...due, ...(isPending && { isPending }) });
-    }
+    const due = hold && dueOfResolve(allocation, undefined, { isStale: hold.paymentUnread });
+    if (hold && due)
+      return whileHeld(allocation, hold, { ...due, ...(isPending && { isPending }) });
     if (partialCapture) {
       const amount = partialCapture.amountCharged;
       return { do: 'pay', amount, way: 'dashboard', checkFirst: [], doubt: 'capture' };
     }
     if (isPending) return WAIT_FOR_PROVIDER;
-    if (isDisputed && left === 0) return nothingLeft(books);
+    if (isDisputed && left === 0) return nothingLeft(allocation);
     if (isDisputed) return { do: 'pay', amount: left, way: 'outside', checkFirst: [] };
     // A compensation never sends a second refund after its own has failed.
-    const about = money.others.filter((one) => one.isCompensation && !isLive(one));
+    const about = others.filter((one) => one.isCompensation && !isLive(one));
     return about.length > 0 && left > 0
       ? { do: 'decide', about: about.map(({ id }) => id), checkFirst: [] }
       : { do: 'retry', checkFirst: [] };
@@ -97,14 +122,14 @@ function whileStuck(books: Books, step: StepRecord): State {
 }
 
 /** A new refund is no use during a dispute, or if the last one has failed too. */
-function whileKept({ money, refunds, record, isDisputed }: Books): State {
-  const { amountKept: left, remainder } = money;
+function whileKept({ refunds, record, covers }: Allocation, money: Money): State {
+  const { amountKept: left, refundable } = money;
   const last = refunds.findLast(({ isWithdrawn }) => !isWithdrawn);
-  const canRefund = !isDisputed && remainder > 0;
+  const canRefund = refundable > 0;
   const way = canRefund && (last === undefined || isLive(last)) ? 'refund' : 'outside';
   // An operator took on $45 outside, and the call's own $45 then showed and failed. They may have left it to that.
   const mayBePaid =
-    lateCompensations(money.covers.compensation?.resolve, record).some((one) => !isLive(one)) &&
+    lateCompensations(covers.compensation?.resolve, record).some((one) => !isLive(one)) &&
     money.amountSettled === 0 &&
     last === undefined;
   return {
@@ -112,29 +137,8 @@ function whileKept({ money, refunds, record, isDisputed }: Books): State {
     left,
     next: mayBePaid
       ? { do: 'decide', about: [], checkFirst: [] }
-      : { do: 'pay', amount: way === 'refund' ? remainder : left, way, checkFirst: [] },
+      : { do: 'pay', amount: way === 'refund' ? refundable : left, way, checkFirst: [] },
     actions: actionsOf({ refund: canRefund, resolve: true, 'pay-outside': true }),
     amountDue: left,
   };
-}
-
-function afterEnd(books: Books, step: StepRecord, covers: readonly Cover[], amount: number): Next {
-  const { order, record, money, refunds } = books;
-  // It becomes `money-kept` once the other compensations have ended.
-  if (order.status !== 'cancelled' && money.owed > 0) return WAIT_FOR_CALL;
-  const { compensation } = money.covers;
-  const isKnown =
-    isKnownCharged(order.steps ?? []) ||
-    Boolean(record?.view.amountCharged) ||
-    ['voided', 'declined'].includes(record?.view.state ?? '');
-  if (compensation && !isKnown) {
-    const doubt = order.partialCapture ? 'capture' : 'charge';
-    return takenOn({ ...books, budget: amount }, { ...compensation, byOperator: amount }, doubt);
-  }
-  const last = covers.findLast(({ byOperator }) => byOperator > 0);
-  const doubt = last === compensation && step.outcomeUnknown ? 'call' : undefined;
-  const next = last ? takenOn(books, last, doubt) : nothingLeft(books);
-  if (next.do !== 'nothing') return next;
-  if (refunds.some(isLive)) return { do: 'nothing', because: 'replaced' };
-  return money.amountPending > 0 ? WAIT_FOR_PROVIDER : next;
 }

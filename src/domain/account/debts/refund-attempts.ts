@@ -2,14 +2,15 @@
 import { totalOf } from '../../money.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import type { Money, OtherRefund } from '../allocation/order-money.ts';
-import { decidedPartOf } from '../facts/money-actions.ts';
+import type { Allocation } from '../allocation/allocate.ts';
+import type { OtherRefund } from '../allocation/matched-refunds.ts';
+import { amountIn, decidedParts } from '../facts/money-actions.ts';
 import { predatesAccount } from '../facts/older-data.ts';
 import { dashboardRefundsFor } from '../facts/order-facts.ts';
-import type { OrderFacts, OwnRefund } from '../facts/order-facts.ts';
+import type { OwnRefund } from '../facts/order-facts.ts';
 import { seenAtMs } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
-import type { Owed } from './failed-refunds.ts';
+import type { FailedRefund } from './failed-refunds.ts';
 
 export type AnyRefund = OwnRefund | OtherRefund;
 
@@ -22,7 +23,7 @@ export interface Attempt {
   readonly failure?: Failure;
 }
 
-export interface Failure {
+interface Failure {
   /** When the order learned of it. */
   readonly knownMs: number;
   /** What the customer then lacked. */
@@ -32,16 +33,12 @@ export interface Failure {
 }
 
 /** Whether a refund may have been meant to replace a failed one. Of two that have failed, only the newer can. */
-export function follows({ refund, atMs, knownMs, failure }: Attempt, debt: Owed): boolean {
+export function follows({ refund, atMs, knownMs, failure }: Attempt, debt: FailedRefund): boolean {
   if (refund === debt.refund || (failure && atMs <= debt.atMs)) return false;
   return debt.failure.knownMs <= knownMs || debt.failure.rivals?.includes(refund.id) === true;
 }
 
-export function ofOwn(
-  refund: OwnRefund,
-  record: PaymentRecord | null,
-  { matched, others }: Money,
-): Attempt {
+export function ofOwn({ record, matched, others }: Allocation, refund: OwnRefund): Attempt {
   const createdMs = refund.createdAt.getTime();
   const attempt = { refund, atMs: createdMs, knownMs: createdMs };
   const reported = matched.get(refund.id);
@@ -62,11 +59,9 @@ export function ofOwn(
 }
 
 export function ofOther(
-  refund: OtherRefund,
-  order: OrderFacts,
+  { order, record, covers }: Allocation,
   own: readonly OwnRefund[],
-  record: PaymentRecord | null,
-  { covers }: Money,
+  refund: OtherRefund,
 ): Attempt {
   const createdMs = Date.parse(refund.createdAt);
   const attempt = { refund, atMs: createdMs, knownMs: seenAtMs(record, refund.id) ?? createdMs };
@@ -83,7 +78,7 @@ export function ofOther(
       unsentUntilMs(one, record) > createdMs &&
       !hasPart(one),
   );
-  const decided = decidedPartOf(order.moneyActions, refund.id);
+  const decided = amountIn(decidedParts(order.moneyActions), refund.id);
   const amount = Math.max(decided, refund.amount - totalOf(unsent));
   return { ...attempt, failure: { knownMs, amount } };
 }

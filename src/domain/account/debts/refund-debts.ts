@@ -1,17 +1,15 @@
-/** The debt of an own refund that has not failed. */
+/** The debt of an own refund that has not failed, or was withdrawn. */
 import { amountDisputed } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { refundsThatStop } from '../allocation/allocate.ts';
+import type { Allocation } from '../allocation/allocate.ts';
 import { dueOfResolve } from '../allocation/held-resolves.ts';
-import type { Due } from '../allocation/held-resolves.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
 import type { OwnRefund } from '../facts/order-facts.ts';
-import { actionsOf, paymentsOf } from './debt.ts';
+import { actionsOf, doubtField, paymentsOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
 import {
-  draw,
   laterRefunds,
   nothingLeft,
   paymentsIn,
@@ -21,93 +19,111 @@ import {
   WAIT_FOR_READ,
   whileHeld,
 } from './instructions.ts';
-import type { Books } from './instructions.ts';
+import type { Drawing, Instruction } from './instructions.ts';
 
-export function debtOfRefund(books: Books, own: OwnRefund): Debt {
+export function debtOfRefund(
+  allocation: Allocation,
+  own: OwnRefund,
+  budget: number,
+): Drawing<Debt> {
   const { id: refundId, amount, state, resolve, hold } = own;
-  const cover = books.money.covers.refunds.get(refundId);
+  const cover = allocation.covers.refunds.get(refundId);
   const closed = { refundId, state: 'closed', amount, left: 0, actions: [] } as const;
-  if (cover) return { ...closed, paidBy: paymentsIn(cover), next: afterResolve(books, own, cover) };
+  if (own.isWithdrawn) {
+    const doubt = doubtField(own.isInDoubt ? 'call' : undefined);
+    return { ...closed, paidBy: [], next: { do: 'nothing', because: 'withdrawn', ...doubt } };
+  }
+  if (cover)
+    return {
+      ...closed,
+      paidBy: paymentsIn(cover),
+      ...afterResolve(allocation, own, cover, budget),
+    };
   if (state === 'done' || own.status === 'succeeded')
     return { ...closed, paidBy: [{ kind: 'refund', amount }], next: PAID };
-  if (state === 'stuck' && !resolve && !hold?.terms) return stuckDebt(books, own);
+  if (state === 'stuck' && !resolve && !hold?.terms) return stuckDebt(allocation, own, budget);
 
-  const sent = refundUnder(own.key, books.record?.view);
-  if (!sent && !resolve && !hold) draw(books, amount);
+  const sent = refundUnder(own.key, allocation.record?.view);
+  const draws = sent || resolve || hold ? 0 : amount;
   const next = own.isWaiting || sent?.status === 'pending' ? WAIT_FOR_PROVIDER : WAIT_FOR_CALL;
-  return { refundId, state: 'open', amount, paidBy: [], left: amount, next, actions: [] };
+  return { refundId, state: 'open', amount, paidBy: [], left: amount, next, actions: [], draws };
 }
 
 const PAID: Next = { do: 'nothing', because: 'paid' };
 
-function afterResolve(books: Books, own: OwnRefund, cover: Cover): Next {
+function afterResolve(
+  allocation: Allocation,
+  own: OwnRefund,
+  cover: Cover,
+  budget: number,
+): Instruction {
   const { linked, parts = [], dispute, byOperator } = cover;
   const isPending = [...parts, linked].some((one) => one?.status === 'pending');
   // The mirror is about to mark it as failed.
-  if (dispute === 'won' || (linked && !isLive(linked))) return WAIT_FOR_READ;
+  if (dispute === 'won' || (linked && !isLive(linked))) return { next: WAIT_FOR_READ };
   if (byOperator > 0 && !linked) {
     const doubt = own.isInDoubt || own.state === 'unknown' ? 'call' : undefined;
-    return takenOn(books, cover, doubt, laterRefunds(books, own.createdAt));
+    return takenOn(allocation, budget, cover, doubt, laterRefunds(allocation, own.createdAt));
   }
-  if (isPending) return WAIT_FOR_PROVIDER;
+  if (isPending) return { next: WAIT_FOR_PROVIDER };
   if (dispute === 'stands') {
-    const rest = { ...cover, byOperator: beyondDispute(books, cover) };
-    return takenOn(books, rest, undefined, laterRefunds(books, own.createdAt));
+    const rest = { ...cover, byOperator: beyondDispute(allocation, cover) };
+    return takenOn(allocation, budget, rest, undefined, laterRefunds(allocation, own.createdAt));
   }
-  return linked ? PAID : nothingLeft(books);
+  return { next: linked ? PAID : nothingLeft(allocation) };
 }
 
 /** A resolve of $10 on an operator's word follows a dispute as a whole. If that is of $3, its operator pays the other $7. */
-function beyondDispute({ money }: Books, cover: Cover): number {
-  const all = [...money.covers.refunds.values()];
+function beyondDispute({ covers, dispute }: Allocation, cover: Cover): number {
+  const all = [...covers.refunds.values()];
   const counted = all
     .slice(0, all.indexOf(cover) + 1)
     .reduce((sum, { disputed = 0 }) => sum + disputed, 0);
   return cover.parts
     ? 0
-    : Math.min(cover.disputed ?? 0, Math.max(0, counted - amountDisputed(money.dispute)));
+    : Math.min(cover.disputed ?? 0, Math.max(0, counted - amountDisputed(dispute)));
 }
 
-function stuckDebt(books: Books, own: OwnRefund): Debt {
-  const { order, refunds, record, money, unused, isDisputed } = books;
+function stuckDebt(allocation: Allocation, own: OwnRefund, budget: number): Drawing<Debt> {
+  const { record, dues, unused, dispute, isDisputed } = allocation;
   const { id: refundId, amount, hold } = own;
-  const dueWith = (inAdditionTo?: readonly string[]): Due | undefined =>
-    dueOfResolve(order, refunds, record, refundId, inAdditionTo);
-  const due = dueWith() ?? { amount, isPaid: false };
-  const held = money.dues.get(refundId);
+  const held = dues.get(refundId);
+  const due = held ?? dueOfResolve(allocation, refundId) ?? { amount, isPaid: false };
   const sent = refundUnder(own.key, record?.view);
   const isSent = sent ? isLive(sent) : own.isWaiting === true;
-  const stoppedBy = refundsThatStop(own, record, unused);
+  const stoppedBy = allocation.stoppedBy.get(refundId) ?? [];
   const ids = stoppedBy.map(({ id }) => id);
   // A retry sends the whole refund or nothing. With $40 of $45 refunded, a stuck $10 does not fit.
   const canRetry =
-    isSent || sent !== undefined || (!isDisputed && amount <= books.budget + (held?.amount ?? 0));
-  const canPayOutside = due.amount > 0 && !due.isPending;
+    isSent || sent !== undefined || (!isDisputed && amount <= budget + (held?.amount ?? 0));
+  const { amountOutside: amountDue } = due;
   const paidBy = paymentsOf(
     { kind: 'refund', ...(sent && { id: sent.id }), amount: isSent ? amount : 0 },
     ...(held?.paidBy?.refunds ?? []).map((part) => ({ kind: 'refund', ...part }) as const),
     { kind: 'dispute', amount: held?.paidBy?.disputed ?? 0 },
   );
-  const checkFirst = laterRefunds(books, own.createdAt);
+  const checkFirst = laterRefunds(allocation, own.createdAt);
+  const next = nextOf();
   return {
     refundId,
     state: hold ? 'held' : 'stuck',
     amount,
     paidBy,
     left: Math.max(0, amount - totalOf(paidBy)),
-    next: nextOf(),
+    next,
+    draws: next.do === 'retry' && !isSent ? amount : 0,
     actions: actionsOf({
       retry: canRetry,
       resolve: !hold,
-      'pay-outside': canPayOutside,
+      'pay-outside': amountDue !== undefined,
       withdraw: !isSent && !hold?.withdraws,
     }),
-    ...(canPayOutside && { amountDue: due.amount }),
+    ...(amountDue !== undefined && { amountDue }),
     ...(ids.length > 0 && {
       stop: {
         refunds: ids,
-        amountInAll: stoppedBy.reduce((sum, one) => sum + unused(one), amount),
-        amountDue: dueWith(ids)?.amount ?? 0,
+        amountInAll: stoppedBy.reduce((sum, { id }) => sum + (unused.get(id) ?? 0), amount),
+        amountDue: dueOfResolve(allocation, refundId, { inAdditionTo: ids })?.amount ?? 0,
       },
     }),
   };
@@ -115,14 +131,10 @@ function stuckDebt(books: Books, own: OwnRefund): Debt {
   function nextOf(): Next {
     if (isSent && sent?.status !== 'succeeded') return WAIT_FOR_PROVIDER;
     if (hold?.withdraws) return WAIT_FOR_READ;
-    if (hold) return whileHeld(books, hold, due, checkFirst);
+    if (hold) return whileHeld(allocation, hold, due, checkFirst);
     if (isSent) return { do: 'retry', checkFirst: [] };
-    if (isDisputed && books.budget === 0) return { do: 'nothing', because: 'disputed' };
-    if (ids.length > 0 || !canRetry) {
-      const dispute = isDisputed && money.dispute ? [money.dispute.id] : [];
-      return { do: 'decide', about: [...ids, ...dispute], checkFirst };
-    }
-    draw(books, amount);
-    return { do: 'retry', checkFirst };
+    if (isDisputed && budget === 0) return { do: 'nothing', because: 'disputed' };
+    if (ids.length === 0 && canRetry) return { do: 'retry', checkFirst };
+    return { do: 'decide', about: isDisputed && dispute ? [...ids, dispute.id] : ids, checkFirst };
   }
 }

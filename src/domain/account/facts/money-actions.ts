@@ -1,5 +1,6 @@
 /** What operators have said about an order's money, besides retries and resolves. Workflows never see these. */
 import type { Intervention } from '../../../saga/model/index.ts';
+import { totalOf } from '../../money.ts';
 
 export const MONEY_ACTIONS = ['hold', 'lift', 'withdraw', 'decide', 'acknowledge'] as const;
 
@@ -36,8 +37,10 @@ export interface MoneyAction extends Omit<Intervention, 'action' | 'terms'> {
   readonly causes?: readonly Overpayment[];
 }
 
-/** How much of a refund operators have declared to be the money of failed ones. */
-export const decidedPartOf = (actions: readonly MoneyAction[] = [], id: string): number =>
-  actions
-    .flatMap(({ paidBy = [] }) => paidBy)
-    .reduce((sum, part) => sum + (part.id === id ? part.amount : 0), 0);
+/** How much of one refund the parts have. */
+export const amountIn = (parts: readonly Part[], refundId: string): number =>
+  totalOf(parts.filter(({ id }) => id === refundId));
+
+/** The parts of refunds that operators have declared to be the money of failed ones. */
+export const decidedParts = (actions: readonly MoneyAction[] = []): Part[] =>
+  actions.flatMap(({ paidBy = [] }) => paidBy);

@@ -1,8 +1,12 @@
 /** The rules for stored data that lacks what is stored today. A new order needs none of them. */
+import type { StepRecord } from '../../../saga/model/index.ts';
 import { totalOf } from '../../money.ts';
 import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
 import { isKnownCharged, paymentStepOf, resolveOf } from '../../payment-steps.ts';
-import type { OrderFacts } from './order-facts.ts';
+import type { FailedRefund } from '../debts/failed-refunds.ts';
+import type { Attempt } from '../debts/refund-attempts.ts';
+import type { OrderFacts, SettledRefund } from './order-facts.ts';
+import { factOfStatus } from './payment-record.ts';
 import type { PaymentRecord } from './payment-record.ts';
 import type { ResolveTerms } from './resolve-terms.ts';
 
@@ -48,4 +52,50 @@ export function leftByOlderResolve(
     ({ id, status }) => status !== 'failed' && seenMs(id) >= lostMs,
   );
   return totalOf(lost) - totalOf(replacements);
+}
+
+/** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
+export const impliedOutcome = (
+  { input }: OrderFacts,
+  { state, compensationState }: StepRecord,
+): string | undefined =>
+  state === 'done' && compensationState === 'done' && !input.capture ? 'refunded' : undefined;
+
+/** Some stored records lack the time of their dispute's status. @param changedAt when the dispute last changed. */
+export function withDisputeTime(
+  record: PaymentRecord,
+  changedAt: string | undefined,
+): PaymentRecord {
+  const { view, seenAt } = record;
+  const fact = view.dispute && factOfStatus(view.dispute);
+  if (!fact || fact in seenAt || changedAt === undefined) return record;
+  return { ...record, seenAt: { ...seenAt, [fact]: new Date(changedAt).toISOString() } };
+}
+
+/**
+ * Stored refunds from before `accountSince` name no debt, and keep the count that they had: they replace the earlier
+ * failures by their sum, the oldest first. After failures of $5 and $7, a refund of $6 leaves $6 of the $7 owed.
+ *
+ * @returns each refund and settlement, oldest first, with the failed refunds that it pays in turn.
+ */
+export function paymentsBySum(
+  failed: readonly FailedRefund[],
+  attempts: readonly Attempt[],
+  settled: readonly SettledRefund[],
+  mayReplace: (attempt: Attempt, debt: FailedRefund) => boolean,
+): { readonly id?: string; readonly amount: number; readonly pays: readonly FailedRefund[] }[] {
+  const events = [...attempts, ...settled.map((one) => ({ ...one, atMs: Date.parse(one.at) }))];
+  return events
+    .sort((one, other) => one.atMs - other.atMs)
+    .map((event) => {
+      const earlier = failed.filter(({ atMs }) => atMs <= event.atMs);
+      if ('refund' in event) {
+        const { id, amount } = event.refund;
+        return { id, amount, pays: earlier.filter((debt) => mayReplace(event, debt)) };
+      }
+      // If the $10 that it names was replaced, it stands for the replacement that has failed since.
+      const named = earlier.filter(({ refundId }) => refundId === event.refundId);
+      const known = earlier.filter(({ failure }) => failure.knownMs <= event.atMs);
+      return { amount: event.amount, pays: [...named, ...known] };
+    });
 }

@@ -6,8 +6,17 @@ import type { ReportedRefund } from '../../payment-contract.ts';
 import { compensationOutcomeOf, paymentStepOf } from '../../payment-steps.ts';
 import type { RefundStatus } from '../../refund.ts';
 import type { MoneyAction } from './money-actions.ts';
+import { impliedOutcome } from './older-data.ts';
 import { dashboardRefundsSince } from './payment-record.ts';
 import type { PaymentRecord } from './payment-record.ts';
+
+/** Everything that the account derives from. */
+export interface Facts {
+  readonly order: OrderFacts;
+  readonly refunds: readonly OwnRefund[];
+  /** Null if the payment was never read. The order's own steps then say everything that is known. */
+  readonly record: PaymentRecord | null;
+}
 
 /** An operator's resolve of `money-kept`. */
 export interface Settlement extends Intervention {
@@ -39,6 +48,7 @@ export interface OrderFacts {
   readonly input: Pick<Order, 'amountMinor' | 'capture'>;
   readonly status: SagaStatus;
   readonly steps: readonly StepRecord[] | null;
+  readonly createdAt: Date;
   readonly settledRefunds?: readonly SettledRefund[];
   readonly partialCapture?: PartialCapture | undefined;
   /** The resolve that holds the payment's compensation. */
@@ -115,15 +125,17 @@ export function asIfFinal(own: OwnRefund): OwnRefund {
   return state === 'stuck' && resolve ? { ...own, state: 'resolved', resolve } : own;
 }
 
-/** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
+/** Whether the compensation has refunded the payment. */
 export function wasRefunded(order: OrderFacts): boolean {
   const payment = paymentStepOf(order);
-  if (payment === undefined) return false;
-  const isReversed =
-    payment.state === 'done' && payment.compensationState === 'done' && !order.input.capture;
-  return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
+  return (
+    payment !== undefined &&
+    (compensationOutcomeOf(payment) ?? impliedOutcome(order, payment)) === 'refunded'
+  );
 }
 
-export interface DatedOrder extends OrderFacts {
-  readonly createdAt: Date;
-}
+export const actionsOn = ({ moneyActions = [] }: OrderFacts, id: string): MoneyAction[] =>
+  moneyActions.filter(({ refundId }) => refundId === id);
+
+export const settlementsOf = ({ settledRefunds = [] }: OrderFacts, id: string): SettledRefund[] =>
+  settledRefunds.filter(({ refundId }) => refundId === id);

@@ -1,5 +1,6 @@
 import type { Intervention } from '../../../saga/model/index.ts';
 import type { PaymentView } from '../../payment-contract.ts';
+import type { Part } from './money-actions.ts';
 
 /** What a resolve of money records. Some stored resolves have none, and a guess could move money. */
 export interface ResolveTerms {
@@ -22,7 +23,7 @@ export interface ResolveTerms {
 
 export interface PaidBy {
   /** The provider's id of each dashboard refund, and how much of it. */
-  readonly refunds: readonly { readonly id: string; readonly amount: number }[];
+  readonly refunds: readonly Part[];
   readonly disputed: number;
   /** The rest, which the operator returns outside the provider. */
   readonly outside: number;

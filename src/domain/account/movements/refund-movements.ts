@@ -5,7 +5,7 @@ import { paymentStepOf } from '../../payment-steps.ts';
 import { isDashboardRefund, refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
 import { wasRefunded } from '../facts/order-facts.ts';
-import type { DatedOrder } from '../facts/order-facts.ts';
+import type { OrderFacts } from '../facts/order-facts.ts';
 import { providerRefundsOf, seenAtMs } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
 import { earliest, msOf } from './movement.ts';
@@ -19,7 +19,7 @@ interface Known extends Pick<Booked, 'amount' | 'refundId' | 'callKey'> {
 }
 
 export function refundMovements(
-  order: DatedOrder,
+  order: OrderFacts,
   refunds: readonly EndedRefund[],
   record: PaymentRecord | null,
   amountCharged: number,
@@ -59,7 +59,7 @@ function withCall(seen: Known, { id: refundId, key, paidAt, failedAt }: EndedRef
  */
 function withCompensation(
   known: readonly Known[],
-  order: DatedOrder,
+  order: OrderFacts,
   record: PaymentRecord | null,
   amountCharged: number,
 ): Known[] {
