@@ -5,7 +5,7 @@ import { ListQuery } from '../src/api/schemas/list-query.ts';
 import { PlaceOrderBody } from '../src/api/schemas/place-order.ts';
 import { RefundBody } from '../src/api/schemas/refund.ts';
 import { DOUBTS } from '../src/domain/account/index.ts';
-import { PlacedRefundSchema } from '../src/orders/document-schemas.ts';
+import { PlacedRefundSchema } from '../src/orders/refund-schemas.ts';
 import { EVENT_TYPES } from '../src/webhooks/endpoints.ts';
 
 interface Schema {

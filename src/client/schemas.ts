@@ -3,7 +3,7 @@ import type { ProblemResponse } from '../api/schemas/documents.ts';
 import type { ListQuery as ListSchema } from '../api/schemas/list-query.ts';
 import type { PlaceOrderBody } from '../api/schemas/place-order.ts';
 import type { RefundBody as RefundSchema } from '../api/schemas/refund.ts';
-import type { PlacedRefundSchema } from '../orders/document-schemas.ts';
+import type { PlacedRefundSchema } from '../orders/refund-schemas.ts';
 import type { DocumentOf } from '../orders/schema-parts.ts';
 
 export type { OrderDocument as Order, RefundDocument as Refund } from '../orders/documents.ts';

@@ -28,3 +28,15 @@ export const refundId = Type.String({ pattern: '^REF-[0-9a-f]{32}$' });
 
 export const time = (description: string) => Type.String({ format: 'date-time', description });
 export const orNull = <Schema extends TSchema>(schema: Schema) => Type.Union([schema, Type.Null()]);
+
+export const units = (description: string) =>
+  Type.Array(Type.Object({ sku: Type.String(), quantity: Type.Integer({ minimum: 1 }) }), {
+    description,
+  });
+
+export const metadata = (description: string) =>
+  Type.Unsafe<Record<string, string>>({
+    type: 'object',
+    additionalProperties: { type: 'string' },
+    description,
+  });

@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import type { Order } from '../../domain/order.ts';
-import { NextActionSchema } from '../../orders/document-schemas.ts';
+import { NextActionSchema } from '../../orders/order-schema.ts';
 import { documentOfRow } from '../../orders/documents.ts';
 import { OUTCOME_PROBLEMS } from '../../orders/responses.ts';
 import { oneOf, orderId, orNull, sagaId } from '../../orders/schema-parts.ts';

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Static } from 'typebox';
 import { refundIdOf, refundScopeOf } from '../../orders/bind-refunds.ts';
-import { PlacedRefundSchema } from '../../orders/document-schemas.ts';
+import { PlacedRefundSchema } from '../../orders/refund-schemas.ts';
 import { withoutRefund } from '../../orders/store/order-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.ts';

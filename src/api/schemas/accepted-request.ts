@@ -1,6 +1,6 @@
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
-import { Warning } from '../../orders/document-schemas.ts';
+import { Warning } from '../../orders/refund-schemas.ts';
 import { oneOf, orderId, sagaId } from '../../orders/schema-parts.ts';
 import type { SagaRow } from '../../saga/postgres/index.ts';
 import { component } from '../openapi/components.ts';

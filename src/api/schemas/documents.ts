@@ -1,6 +1,7 @@
 /** The response schemas that several route files share. */
 import { Type } from 'typebox';
-import { OrderSchema, RefundSchema, REJECTION_FIELDS } from '../../orders/document-schemas.ts';
+import { OrderSchema, REJECTION_FIELDS } from '../../orders/order-schema.ts';
+import { RefundSchema } from '../../orders/refund-schemas.ts';
 import { oneOf, orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.ts';
 import { SAGA_STATUSES } from '../../saga/model/index.ts';
 import { component } from '../openapi/components.ts';
