@@ -10,7 +10,7 @@ import {
 } from '../domain/account/index.ts';
 import type { DebtPayment, Next } from '../domain/account/index.ts';
 import { REFUND_ORIGINS } from '../domain/refund.ts';
-import { refundId, time } from './schema-parts.ts';
+import { ids, minorUnits, refundId, text, time } from './schema-parts.ts';
 
 const word = <Value extends string>(values: readonly Value[], description: string) =>
   Type.Unsafe<Value>({
@@ -18,11 +18,6 @@ const word = <Value extends string>(values: readonly Value[], description: strin
     examples: values,
     description: `${description} Later releases may add values.`,
   });
-
-const minorUnits = (description: string) =>
-  Type.Integer({ minimum: 0, format: 'int64', description });
-
-const ids = (description: string) => Type.Array(Type.String(), { description });
 
 const NextSchema = Type.Unsafe<Next>(
   Type.Object(
@@ -54,7 +49,7 @@ const NextSchema = Type.Unsafe<Next>(
           'Check the provider first: a call got no response, the payment could not be read, no charge is known, or staff have captured a part.',
         ),
       ),
-      who: Type.Optional(Type.String({ description: 'With `taken-on`: the operator’s name.' })),
+      who: Type.Optional(text('With `taken-on`: the operator’s name.')),
       at: Type.Optional(time('With `taken-on`: when they took it on.')),
     },
     { description: 'The one thing to do about the debt.' },
@@ -112,8 +107,8 @@ export const OverpaymentSchema = Type.Object({
 export const MoneyActionSchema = Type.Object({
   action: word(MONEY_ACTIONS, 'What the operator did.'),
   refundId: Type.Optional(refundId),
-  who: Type.String({ description: 'The name that the caller gave. Nothing verifies it.' }),
-  operator: Type.Optional(Type.String({ description: 'The name of the token.' })),
+  who: text('The name that the caller gave. Nothing verifies it.'),
+  operator: Type.Optional(text('The name of the token.')),
   why: Type.String(),
   at: time('When the action was stored.'),
   amount: Type.Optional(minorUnits('Of a withdrawal: what is no longer owed.')),
@@ -139,16 +134,12 @@ export const MovementSchema = Type.Object({
     description: 'Minor units. It is positive if the shop gets the money.',
   }),
   providerId: Type.Optional(
-    Type.String({
-      description: 'The provider’s ID of the payment, refund or dispute, once the order knows it.',
-    }),
+    text('The provider’s ID of the payment, refund or dispute, once the order knows it.'),
   ),
   providerAt: Type.Optional(time('When the provider says that the refund was made.')),
   origin: Type.Optional(
     word(REFUND_ORIGINS, 'Of a refund: `provider` means that it was made there.'),
   ),
   refundId: Type.Optional(refundId),
-  callKey: Type.Optional(
-    Type.String({ description: 'The key of the step or compensation that has made it.' }),
-  ),
+  callKey: Type.Optional(text('The key of the step or compensation that has made it.')),
 });

@@ -7,17 +7,25 @@ import type { NextAction } from '../domain/payment.ts';
 import { SAGA_STATUSES } from '../saga/model/index.ts';
 import { DebtSchema, MoneyActionSchema, OverpaymentSchema } from './account-schemas.ts';
 import { OUTCOME_PROBLEMS } from './responses.ts';
-import { metadata, oneOf, orderId, orNull, refundId, sagaId, time, units } from './schema-parts.ts';
+import {
+  flag,
+  metadata,
+  minorUnits,
+  oneOf,
+  orderId,
+  orNull,
+  refundId,
+  sagaId,
+  text,
+  time,
+  units,
+} from './schema-parts.ts';
 import { StepSchema } from './step-schema.ts';
 
 /** What an order that ends with `order-rejected` says about it. */
 export const REJECTION_FIELDS = {
-  step: Type.Optional(
-    Type.String({
-      description: 'The check or step that rejected the order, such as `check#fraud`.',
-    }),
-  ),
-  code: Type.Optional(Type.String({ description: 'Why it did so, in the shop’s own words.' })),
+  step: Type.Optional(text('The check or step that rejected the order, such as `check#fraud`.')),
+  code: Type.Optional(text('Why it did so, in the shop’s own words.')),
 };
 
 export const NextActionSchema = Type.Unsafe<NextAction>(
@@ -27,12 +35,11 @@ export const NextActionSchema = Type.Unsafe<NextAction>(
         ['redirect', 'client_secret'],
         'A `redirect` has `url`, and a `client_secret` has `clientSecret`.',
       ),
-      url: Type.Optional(Type.String({ description: 'The page to send the customer to.' })),
+      url: Type.Optional(text('The page to send the customer to.')),
       clientSecret: Type.Optional(
-        Type.String({
-          description:
-            'Pass this to the provider’s browser library, such as Stripe.js. A `redirect` for Alipay, Cash App Pay or Swish has it too.',
-        }),
+        text(
+          'Pass this to the provider’s browser library, such as Stripe.js. A `redirect` for Alipay, Cash App Pay or Swish has it too.',
+        ),
       ),
     },
     {
@@ -43,9 +50,7 @@ export const NextActionSchema = Type.Unsafe<NextAction>(
 );
 
 const amountIfAny = (description: string) =>
-  Type.Optional(
-    Type.Integer({ minimum: 1, format: 'int64', description: `${description} Absent if 0.` }),
-  );
+  Type.Optional(minorUnits(`${description} Absent if 0.`, 1));
 
 export const OrderSchema = Type.Object({
   orderId,
@@ -61,24 +66,18 @@ export const OrderSchema = Type.Object({
     },
   ),
   workflowError: Type.Optional(
-    Type.String({
-      description:
-        'Why the workflow task of an open order keeps failing. Absent otherwise, and in webhooks.',
-    }),
+    text(
+      'Why the workflow task of an open order keeps failing. Absent otherwise, and in webhooks.',
+    ),
   ),
-  userId: orNull(
-    Type.String({ description: 'Null if the order was redacted, or rebuilt from Temporal.' }),
-  ),
+  userId: orNull(text('Null if the order was redacted, or rebuilt from Temporal.')),
   reference: orNull(Type.String()),
   description: orNull(Type.String()),
   metadata: metadata('What the request has stored with the order.'),
-  amount: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
-  amountRefunded: Type.Integer({
-    minimum: 0,
-    format: 'int64',
-    description:
-      'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator returns by other means.',
-  }),
+  amount: minorUnits('Minor units.', 1),
+  amountRefunded: minorUnits(
+    'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator returns by other means.',
+  ),
   amountByOperator: amountIfAny(
     'The part of a confirmed order’s `amountRefunded` that the provider does not show.',
   ),
@@ -95,7 +94,7 @@ export const OrderSchema = Type.Object({
       Type.Object({
         providerRefundId: Type.String(),
         amount: Type.Integer(),
-        reason: Type.String({ description: 'The provider’s reason, such as `requires_action`.' }),
+        reason: text('The provider’s reason, such as `requires_action`.'),
       }),
       {
         description:
@@ -107,7 +106,7 @@ export const OrderSchema = Type.Object({
     Type.Array(
       Type.Object({
         refundId,
-        amountOwed: Type.Integer({ minimum: 1, format: 'int64', description: 'Minor units.' }),
+        amountOwed: minorUnits('Minor units.', 1),
       }),
       {
         description:
@@ -132,21 +131,18 @@ export const OrderSchema = Type.Object({
         'What operators have said about its money besides retries and resolves, oldest first. Absent if there is none.',
     }),
   ),
-  hasUnpaidResolve: Type.Optional(
-    Type.Boolean({
-      description:
-        'True if an operator has resolved a refund through the provider, and the order has seen no such refund there. Absent otherwise.',
-    }),
+  hasUnpaidResolve: flag(
+    'True if an operator has resolved a refund through the provider, and the order has seen no such refund there. Absent otherwise.',
   ),
   dispute: orNull(
     Type.Object({
-      id: Type.String({ description: 'The provider’s id of the dispute.' }),
+      id: text('The provider’s id of the dispute.'),
       status: Type.String({
         description:
           'One of Stripe’s. Only `won`, `prevented` and an inquiry (`warning_…`) allow refunds.',
         examples: ['needs_response', 'under_review', 'won', 'lost'],
       }),
-      amount: Type.Integer({ minimum: 0, format: 'int64', description: 'Minor units.' }),
+      amount: minorUnits('Minor units.'),
       reason: orNull(Type.String()),
     }),
   ),
@@ -155,8 +151,8 @@ export const OrderSchema = Type.Object({
       description: 'The statuses of the dispute, oldest first. Absent without a dispute.',
     }),
   ),
-  currency: Type.String({ description: 'ISO 4217.' }),
-  paymentId: orNull(Type.String({ description: 'The provider’s id of the payment.' })),
+  currency: text('ISO 4217.'),
+  paymentId: orNull(text('The provider’s id of the payment.')),
   nextAction: orNull(NextActionSchema),
   failure: orNull(
     Type.Object({
@@ -165,10 +161,9 @@ export const OrderSchema = Type.Object({
         Type.Array(Type.String(), { description: 'The unavailable SKUs, at most 100.' }),
       ),
       firstOrderId: Type.Optional(
-        Type.String({
-          description:
-            'With the reason `duplicate-order`: the order that has the payment of this idempotency key. Do not order again under a new key.',
-        }),
+        text(
+          'With the reason `duplicate-order`: the order that has the payment of this idempotency key. Do not order again under a new key.',
+        ),
       ),
       ...REJECTION_FIELDS,
     }),
@@ -203,5 +198,5 @@ export const OrderSchema = Type.Object({
   createdAt: time('When the order was received.'),
   updatedAt: time('When the order last changed.'),
   redactedAt: Type.Optional(time('When its personal fields were erased.')),
-  temporalUi: orNull(Type.String({ description: 'The workflow in the Temporal Web UI.' })),
+  temporalUi: orNull(text('The workflow in the Temporal Web UI.')),
 });

@@ -40,3 +40,13 @@ export const metadata = (description: string) =>
     additionalProperties: { type: 'string' },
     description,
   });
+
+export const ids = (description: string) => Type.Array(Type.String(), { description });
+
+export const minorUnits = (description: string, minimum = 0) =>
+  Type.Integer({ minimum, format: 'int64', description });
+
+export const text = (description: string) => Type.String({ description });
+
+/** A boolean that is absent unless it says something. */
+export const flag = (description: string) => Type.Optional(Type.Boolean({ description }));

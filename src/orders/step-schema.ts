@@ -3,71 +3,46 @@ import { Type } from 'typebox';
 import { COMPENSATION_STATES, STEP_STATES } from '../saga/model/index.ts';
 import type { StepState } from '../saga/model/index.ts';
 import { STEP_NAMES } from '../workflows/order-saga.ts';
-import { oneOf, time } from './schema-parts.ts';
+import { flag, ids, minorUnits, oneOf, text, time } from './schema-parts.ts';
 
 const intervention = Type.Object({
   action: oneOf(['retry', 'resolve'], 'The operator action.'),
-  who: Type.String({ description: 'The name that the caller gave. Nothing verifies it.' }),
+  who: text('The name that the caller gave. Nothing verifies it.'),
   operator: Type.Optional(
-    Type.String({
-      description: 'The name of the token. Absent for a signal sent to Temporal directly.',
-    }),
+    text('The name of the token. Absent for a signal sent to Temporal directly.'),
   ),
   why: Type.String(),
   at: time('When the action was received.'),
-  paidOutside: Type.Optional(
-    Type.Boolean({
-      description: 'True on a resolve whose money the operator returns outside the provider.',
-    }),
-  ),
-  paymentUnread: Type.Optional(
-    Type.Boolean({
-      description:
-        'True on a resolve at which the payment could not be read, which is always so without the capability `changes`. Look for refunds and disputes at the provider before you pay.',
-    }),
+  paidOutside: flag('True on a resolve whose money the operator returns outside the provider.'),
+  paymentUnread: flag(
+    'True on a resolve at which the payment could not be read, which is always so without the capability `changes`. Look for refunds and disputes at the provider before you pay.',
   ),
   amountLeft: Type.Optional(
-    Type.Integer({
-      minimum: 0,
-      format: 'int64',
-      description:
-        'On a refund’s resolve: what the provider had not paid, which the operator pays outside the provider.',
-    }),
+    minorUnits(
+      'On a refund’s resolve: what the provider had not paid, which the operator pays outside the provider.',
+    ),
   ),
   inAdditionTo: Type.Optional(
-    Type.Array(Type.String(), {
-      description:
-        'On a refund’s retry or resolve: the provider’s refunds that the customer is owed as well.',
-    }),
+    ids(
+      'On a refund’s retry or resolve: the provider’s refunds that the customer is owed as well.',
+    ),
   ),
 });
 
 const hold = Type.Object(
   {
     ...Type.Pick(intervention, ['who', 'operator', 'why', 'at', 'inAdditionTo']).properties,
-    withdraws: Type.Optional(
-      Type.Boolean({
-        description: 'True if the refund is withdrawn once the provider is known not to have it.',
-      }),
-    ),
+    withdraws: flag('True if the refund is withdrawn once the provider is known not to have it.'),
     amountDue: Type.Optional(
-      Type.Integer({
-        minimum: 0,
-        format: 'int64',
-        description:
-          'What is still to pay, in minor units. Pay nothing while it is absent: a call may be in flight.',
-      }),
+      minorUnits(
+        'What is still to pay, in minor units. Pay nothing while it is absent: a call may be in flight.',
+      ),
     ),
-    outcomeUnknown: Type.Optional(
-      Type.Boolean({
-        description:
-          'True if an earlier call got no definite response. Check the provider before you pay.',
-      }),
+    outcomeUnknown: flag(
+      'True if an earlier call got no definite response. Check the provider before you pay.',
     ),
-    paymentUnread: Type.Optional(
-      Type.Boolean({
-        description: 'True if the payment cannot be read now. Check the provider before you pay.',
-      }),
+    paymentUnread: flag(
+      'True if the payment cannot be read now. Check the provider before you pay.',
     ),
   },
   {
@@ -82,9 +57,9 @@ export const StepSchema = Type.Object({
     description: 'Steps are listed in the order in which they run. Later releases may add steps.',
     examples: [...STEP_NAMES, 'check#fraud', 'custom#points'],
   }),
-  key: Type.String({ description: 'The idempotency key of the step’s call to its service.' }),
+  key: text('The idempotency key of the step’s call to its service.'),
   state: oneOf<StepState>(STEP_STATES, '`unknown` means that the call got no definite response.'),
-  compensationKey: Type.String({ description: 'The idempotency key of the compensation.' }),
+  compensationKey: text('The idempotency key of the compensation.'),
   compensationState: oneOf(
     COMPENSATION_STATES,
     '`stuck` means that the compensation needs an operator.',
@@ -104,9 +79,7 @@ export const StepSchema = Type.Object({
     ),
   ),
   endedAt: Type.Optional(time('When the step ended.')),
-  lastError: Type.Optional(
-    Type.String({ description: 'The error of the last failed call, even if a retry succeeded.' }),
-  ),
+  lastError: Type.Optional(text('The error of the last failed call, even if a retry succeeded.')),
   retryRejectedAt: Type.Optional(
     time(
       'When the service rejected the last retry of a stuck call. The call’s last error says why.',
