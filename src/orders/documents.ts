@@ -60,6 +60,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     metadata: row.metadata,
     amount: order.amountMinor,
     amountRefunded,
+    refundable: row.money.refundable,
     ...(amountByOperator > 0 && { amountByOperator }),
     ...(amountPending > 0 && { amountPending }),
     ...(amountKept > 0 && { amountKept }),

@@ -78,6 +78,11 @@ export const OrderSchema = Type.Object({
   amountRefunded: minorUnits(
     'What the provider has paid back, whoever made the refund, plus the refunds of a confirmed order that an operator returns by other means.',
   ),
+  refundable: Type.Optional(
+    minorUnits(
+      'The most that a new refund may have. It is 0 while a dispute rules out refunds. Only a webhook that was stored without it lacks it.',
+    ),
+  ),
   amountByOperator: amountIfAny(
     'The part of a confirmed order’s `amountRefunded` that the provider does not show.',
   ),

@@ -46,6 +46,7 @@ describe('GET /orders/{orderId}', () => {
       description: null,
       metadata: {},
       amountRefunded: 0,
+      refundable: 1000,
       paymentId: null,
       attention: [],
       nextAction: null,

@@ -121,6 +121,19 @@ describe('the payment mirror of an order of ¥1,000', () => {
   );
   after(() => database.drop());
 
+  it('shows what is refundable, which is nothing during a dispute', async () => {
+    const id = await order({ status: 'confirmed', decision: 'keep' });
+    await refund(id, {});
+    const refunds = [reported(100)];
+
+    await show(id, refunds);
+    assert.equal((await read(id)).refundable, 600);
+    await show(id, refunds, { dispute: dispute('needs_response') });
+    assert.equal((await read(id)).refundable, 0);
+    await show(id, refunds, { dispute: dispute('won') });
+    assert.equal((await read(id)).refundable, 600);
+  });
+
   it('keeps the last status of a dispute that the service no longer reports', async () => {
     const id = await order(cancelled({ compensationState: 'resolved' }));
     await show(id, [], { dispute: dispute('needs_response') });

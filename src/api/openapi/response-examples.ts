@@ -37,6 +37,7 @@ const ORDER: OrderDocument = {
   metadata: {},
   amount: 4_500,
   amountRefunded: 0,
+  refundable: 4_500,
   dispute: null,
   currency: 'USD',
   items: ITEMS,
@@ -105,7 +106,7 @@ const DELIVERY = {
   nextAttemptAt: ENDED_AT,
 };
 
-const UNCONFIRMED = { ...ORDER, returnable: [] };
+const UNCONFIRMED = { ...ORDER, refundable: 0, returnable: [] };
 const SOLD_OUT = { ...INVENTORY, state: 'refused' } as const;
 
 const EVENT_DATA: Readonly<Record<EventType, OrderDocument | RefundDocument>> = {
@@ -142,6 +143,7 @@ const EVENT_DATA: Readonly<Record<EventType, OrderDocument | RefundDocument>> = 
   },
   'order.disputed': {
     ...ORDER,
+    refundable: 0,
     dispute: { id: 'dp_1', status: 'needs_response', amount: ORDER.amount, reason: 'fraudulent' },
   },
   'refund.succeeded': REFUND,

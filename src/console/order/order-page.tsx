@@ -26,7 +26,6 @@ import {
 import { Customer, Expiry, Items, Metadata, StepDetails, Timeline } from './order-sections.tsx';
 import { RedactDialog } from './redact-dialog.tsx';
 import { RefundDialog } from './refund-dialog.tsx';
-import { refundableOf } from './refund-request.ts';
 import { ResolveDialog } from './resolve-dialog.tsx';
 import { RetryDialog } from './retry-dialog.tsx';
 import { OverdueNotice, StuckNotice } from './stuck.tsx';
@@ -70,7 +69,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   }
 
   const { order, refunds, deliveries, movements } = data;
-  const refundable = refundableOf(order);
+  const { refundable = 0 } = order;
   const canChange = !tokens.caller.readOnly;
   const calls = callsOf(data);
   const actions: ActionProps = {

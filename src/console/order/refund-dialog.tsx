@@ -11,13 +11,7 @@ import { AmountField } from './amount-field.tsx';
 import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
 import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
 import { OpenDebts, openDebtsOf } from './open-debts.tsx';
-import {
-  outcomeText,
-  refundableOf,
-  refundMadeBy,
-  refundName,
-  useKeptRequest,
-} from './refund-request.ts';
+import { outcomeText, refundMadeBy, refundName, useKeptRequest } from './refund-request.ts';
 import type { RefundRequest } from './refund-request.ts';
 import { itemCount, ReturnedItems } from './returned-items.tsx';
 import type { OrderDetails } from './use-order.ts';
@@ -38,7 +32,7 @@ export function RefundDialog(props: RefundDialogProps) {
   const { token, details, onClose } = props;
   const { orderId, currency, returnable } = details.order;
   const [replaces, setReplaces] = useState(props.replaces);
-  const refundable = replacedIn(details)?.left ?? refundableOf(details.order);
+  const refundable = replacedIn(details)?.left ?? details.order.refundable ?? 0;
   const hasAmount = refundable > 0;
   const [kept, keep] = useKeptRequest(details);
   const [typed, setTyped] = useState('');
@@ -117,7 +111,7 @@ export function RefundDialog(props: RefundDialogProps) {
     const statement = `The order now says: ${moneyStatement(order, refunds)}.`;
     if (kept === null && replaces !== undefined && replacedIn(now) === undefined)
       return `The failed refund is no longer owed. ${statement}`;
-    if (refundableOf(order) > 0 || order.returnable.length > 0) return undefined;
+    if (order.refundable || order.returnable.length > 0) return undefined;
     return `Nothing is left to refund or return. ${statement}`;
   }
 
@@ -200,7 +194,7 @@ export function RefundDialog(props: RefundDialogProps) {
 }
 
 const factsOf = ({ order, refunds }: OrderDetails): unknown => [
-  refundableOf(order),
+  order.refundable,
   order.returnable,
   refunds.length,
   openDebtsOf(order).map(({ state, left }) => [state, left]),

@@ -1,6 +1,5 @@
 /** A refund that the console requests, and what has come of it. */
 import { useEffect, useState } from 'preact/hooks';
-import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { formatMoney } from '../../domain/money.ts';
 import type { OrderDocument, RefundDocument } from '../documents.ts';
 import { useSessionState } from '../session-state.ts';
@@ -20,13 +19,6 @@ export interface RefundRequest {
   };
   /** The IDs of the refunds that the order had before. Some stored requests lack them. */
   readonly earlier?: readonly string[];
-}
-
-/** What is charged and not reserved by a pending refund, in minor units. */
-export function refundableOf(order: OrderDocument): number {
-  const { status, amount, amountRefunded, amountPending = 0, amountKept = 0, dispute } = order;
-  const remainder = status === 'confirmed' ? amount - amountRefunded - amountPending : amountKept;
-  return rulesOutRefunds(dispute) ? 0 : Math.max(remainder, 0);
 }
 
 /** The refund that a request has made. A refund does not show its key, so this looks for a new one with the same fields. */
