@@ -1,6 +1,5 @@
 /** What an order's steps say about its payment. */
 import type { Intervention, StepRecord } from '../saga/model/index.ts';
-import type { OrderFacts } from './account/index.ts';
 
 export type StepCall = Pick<StepRecord, 'name' | 'state' | 'outcomeUnknown' | 'waitingSince'>;
 
@@ -12,8 +11,9 @@ export interface PaymentStep extends StepCall, Pick<StepRecord, 'compensationSta
 /** What the forward steps did, before any compensation. */
 type Payment = 'charged' | 'authorized' | 'declined' | 'not started' | 'open';
 
-export const paymentStepOf = ({ steps }: Pick<OrderFacts, 'steps'>): StepRecord | undefined =>
-  steps?.find(({ name }) => name === 'payment');
+export const paymentStepOf = (order: {
+  readonly steps: readonly StepRecord[] | null;
+}): StepRecord | undefined => order.steps?.find(({ name }) => name === 'payment');
 
 export const resolveOf = (
   step: Pick<StepRecord, 'interventions'> | undefined,

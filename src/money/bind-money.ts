@@ -8,17 +8,11 @@ import { limitsOf } from '../platform/config/config.ts';
 import type { Config } from '../platform/config/config.ts';
 import { FEED_SECONDS, followChanges } from './mirror/change-feed.ts';
 import { createCommitCheck } from './mirror/commit-check.ts';
-import type { CommitCheck } from './mirror/commit-check.ts';
 import { createPaymentMirror } from './mirror/payment-mirror.ts';
-import type { PaymentMirror } from './mirror/payment-mirror.ts';
 import { createPaymentUpdates } from './mirror/payment-updates.ts';
-import type { PaymentUpdates } from './mirror/payment-updates.ts';
 import { createCallGuard } from './operators/call-guard.ts';
-import type { CallGuard } from './operators/call-guard.ts';
 import { createHeldResolves } from './operators/holds.ts';
-import type { HeldResolves } from './operators/holds.ts';
 import { createMoneyDecisions } from './operators/operator-decisions.ts';
-import type { MoneyDecisions } from './operators/operator-decisions.ts';
 
 interface MoneyDependencies {
   readonly config: Config;
@@ -29,20 +23,10 @@ interface MoneyDependencies {
   readonly refunds: Refunds;
 }
 
-export interface BoundMoney {
-  readonly mirror: PaymentMirror;
-  readonly updates: PaymentUpdates;
-  readonly holds: HeldResolves;
-  readonly decisions: MoneyDecisions;
-  readonly guard: CallGuard;
-  /** The check before a commit, which needs the capability `changes`. */
-  readonly checkCommit: CommitCheck | undefined;
-  /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
-  readonly follow: (signal: AbortSignal) => Promise<void>;
-}
+export type BoundMoney = ReturnType<typeof bindMoney>;
 
 /** Connects the payment mirror, the holds and the guards to a process's pool and sagas. */
-export function bindMoney(dependencies: MoneyDependencies): BoundMoney {
+export function bindMoney(dependencies: MoneyDependencies) {
   const { config, logger, pool, namespace, orders, refunds } = dependencies;
   const { payment, temporalUiUrl, reconcileIntervalSeconds } = config;
   const hasChanges = config.payments.capabilities.includes('changes');
@@ -77,7 +61,10 @@ export function bindMoney(dependencies: MoneyDependencies): BoundMoney {
     holds,
     decisions: createMoneyDecisions(mirror, refundStore, ui, logger),
     guard: createCallGuard(store, calls, hasChanges ? updates : undefined),
+    /** The check before a commit, which needs the capability `changes`. */
     checkCommit: hasChanges ? createCommitCheck(payment, orders, mirror, logger) : undefined,
-    follow: (signal) => (hasChanges ? followChanges(feed, signal) : Promise.resolve()),
+    /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
+    follow: (signal: AbortSignal): Promise<void> =>
+      hasChanges ? followChanges(feed, signal) : Promise.resolve(),
   };
 }

@@ -12,7 +12,7 @@ import { refundSaga } from '../workflows/refund-saga.ts';
 import { documentOfAction, documentOfStep, holdField, linkTo } from './documents.ts';
 import type { RefundDocument, StepDocument, TemporalUi } from './documents.ts';
 import { detailsOf } from './steps.ts';
-import { withPayment } from './store/order-rows.ts';
+import { debtIn, withPayment } from './store/order-rows.ts';
 import type { OrderRow } from './store/order-rows.ts';
 import {
   isWithdrawnInDoubt,
@@ -35,7 +35,7 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow, order?: OrderRo
   const { reported } = row;
   const state = steps.find(({ name }) => name === 'refund')?.state;
   const isInOperatorsHands = state === 'stuck' || state === 'resolved';
-  const debt = order?.debts.find((one) => one.refundId === refundId);
+  const debt = order && debtIn(order, refundId);
   // Its document is final, and must not change when the payment is read.
   const isPaid = state === 'done' && reported?.status !== 'failed';
   return {
@@ -123,8 +123,7 @@ export function refundDocuments(
     .filter((one) => withCompensation || !one.isCompensation || one.status !== 'succeeded')
     .map((one) => {
       const refund = documentOfReported(order, one);
-      const debt = order.debts.find(({ refundId }) => refundId === refund.refundId);
-      return { ...refund, ...debtFields(order, debt) };
+      return { ...refund, ...debtFields(order, debtIn(order, refund.refundId)) };
     });
   const parts = order.settledRefunds
     .filter(({ isPart }) => isPart)

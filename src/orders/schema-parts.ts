@@ -48,5 +48,4 @@ export const minorUnits = (description: string, minimum = 0) =>
 
 export const text = (description: string) => Type.String({ description });
 
-/** A boolean that is absent unless it says something. */
 export const flag = (description: string) => Type.Optional(Type.Boolean({ description }));

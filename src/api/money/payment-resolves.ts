@@ -1,8 +1,8 @@
 /** What a resolve of an order's payment does. */
 import type { Static } from 'typebox';
-import type { Debt } from '../../domain/account/index.ts';
 import { paymentStepOf, resolveOf } from '../../domain/payment-steps.ts';
 import type { Resolver } from '../../money/operators/holds.ts';
+import { debtIn } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import type { SagaRow } from '../../saga/postgres/index.ts';
@@ -42,7 +42,7 @@ export async function resolvePayment(
   const after = (await context.mirror.store.read(order.id))?.order ?? order;
   const stored = resolveOf(paymentStepOf(after));
   if (!isKept) requireStored(request, resolve.paidOutside, stored, after.hold !== undefined);
-  return { ...stateOf(order), ...warningField(debtOf(after), order.input.currency) };
+  return { ...stateOf(order), ...warningField(debtIn(after), order.input.currency) };
 }
 
 async function resolveCompensation(
@@ -71,11 +71,8 @@ async function settleKept(
 ): Promise<void> {
   const { isStale } = await payments.tryRead(order);
   await decisions.settleKept(order, by, { isStale, paidOutside }, (locked) => {
-    const debt = debtOf(locked);
+    const debt = debtIn(locked);
     if (debt?.state !== 'kept') throw notStuck(order);
     return amountPaidOutside(locked, debt, { amount, isTold: true, isStale });
   });
 }
-
-const debtOf = ({ debts }: OrderRow): Debt | undefined =>
-  debts.find(({ refundId }) => refundId === undefined);

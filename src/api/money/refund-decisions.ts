@@ -4,6 +4,7 @@ import type { Debt } from '../../domain/account/index.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { NewMoneyAction } from '../../orders/store/money-action-rows.ts';
+import { debtIn } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
@@ -17,9 +18,6 @@ const refused = ({ id: orderId }: OrderRow, detail: string): Problem =>
     detail: `Nothing was stored. ${detail}`,
     fields: { orderId },
   });
-
-const debtIn = ({ debts }: OrderRow, { call }: CallRequest): Debt | undefined =>
-  debts.find(({ refundId }) => refundId === call.sagaId);
 
 const stateInWords = (order: OrderRow, debt: Debt | undefined): string =>
   debt ? instructionOf(debt, order.input.currency) : 'This refund owes nothing of its own.';
@@ -41,7 +39,7 @@ export async function withdrawRefund(
     throw refused(order, `Its call has ended meanwhile. ${stateInWords(order, after.debt)}`);
   }
   await context.decisions.record(order, (locked) => {
-    const failed = debtIn(locked, request);
+    const failed = debtIn(locked, request.call.sagaId);
     if (failed?.state !== 'failed') throw refused(locked, stateInWords(locked, failed));
     return { action: 'withdraw', refundId: after.refundId, ...by, amount: failed.left };
   });
@@ -82,7 +80,7 @@ export function decisionOf(
   { paidBy, inAdditionTo }: Answers,
 ): NewMoneyAction {
   const refundId = request.call.sagaId;
-  const debt = debtIn(order, request);
+  const debt = debtIn(order, refundId);
   const failed = order.failedRefunds.find((one) => one.refundId === refundId);
   if (!failed || !debt?.actions.includes('decide'))
     throw refused(

@@ -2,6 +2,7 @@
 import { resolveOf } from '../../domain/payment-steps.ts';
 import type { Resolver } from '../../money/operators/holds.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
+import { debtIn } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { moneyStepOf } from '../../orders/store/refund-rows.ts';
 import type { RefundRow } from '../../orders/store/refund-rows.ts';
@@ -90,7 +91,7 @@ async function settleFailed(
   isStale: boolean,
 ): Promise<void> {
   await decisions.settleRefund(order, by, isStale, (locked) => {
-    const debt = locked.debts.find((one) => one.refundId === refundId);
+    const debt = debtIn(locked, refundId);
     if (debt === undefined)
       throw outsideRefused(
         locked,

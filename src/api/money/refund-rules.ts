@@ -1,5 +1,4 @@
 /** What a refund request means for an order, and whether it may start. */
-import type { Debt } from '../../domain/account/index.ts';
 import { rulesOutRefunds } from '../../domain/dispute.ts';
 import { areSameUnits, withoutUnits } from '../../domain/items.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
@@ -7,6 +6,7 @@ import { itemsInWords } from '../../domain/order.ts';
 import type { OrderItem } from '../../domain/order.ts';
 import { returnsGoods } from '../../domain/refund.ts';
 import type { Refund } from '../../domain/refund.ts';
+import { debtIn } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
@@ -27,7 +27,7 @@ export interface RefundSupport {
 
 /** Fills in what the request leaves open. @param order without this refund, here and below. */
 export function refundOf(refundId: string, asked: RefundAsked, order: OrderRow): Refund {
-  const replaced = asked.replaces === undefined ? undefined : replacedIn(order, asked);
+  const replaced = asked.replaces === undefined ? undefined : debtIn(order, asked.replaces);
   const owed = replaced?.left ?? order.money.remainder;
   const { amount = owed, restock = false } = asked;
   const { orderId, currency } = order.input;
@@ -80,9 +80,6 @@ export function whyNotRefundable(
   return returnsGoods(refund) ? whyNotReturnable(refund, order, support) : undefined;
 }
 
-const replacedIn = ({ debts }: OrderRow, { replaces }: RefundAsked): Debt | undefined =>
-  debts.find(({ refundId }) => refundId === replaces);
-
 /** $10 has failed, and a colleague has replaced $6 of it: a second refund may replace only $4. */
 function whyNotReplaceable(
   asked: RefundAsked,
@@ -98,7 +95,7 @@ function whyNotReplaceable(
   // A cancelled order owes its money as a whole, so its remainder is the cap.
   const hasFailed = order.failedRefunds.some(({ refundId }) => refundId === asked.replaces);
   if (order.status !== 'confirmed' && hasFailed) return undefined;
-  const debt = replacedIn(order, asked);
+  const debt = debtIn(order, asked.replaces);
   if (debt === undefined) return refused('is not a failed refund of this order.');
   if (debt.state === 'closed') return refused(`owes nothing. ${instructionOf(debt, currency)}`);
   if (debt.state !== 'failed')

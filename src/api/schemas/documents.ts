@@ -2,23 +2,21 @@
 import { Type } from 'typebox';
 import { OrderSchema, REJECTION_FIELDS } from '../../orders/order-schema.ts';
 import { RefundSchema } from '../../orders/refund-schemas.ts';
-import { oneOf, orderId, orNull, refundId, sagaId } from '../../orders/schema-parts.ts';
+import { flag, oneOf, orderId, orNull, refundId, sagaId, text } from '../../orders/schema-parts.ts';
 import { SAGA_STATUSES } from '../../saga/model/index.ts';
 import { component } from '../openapi/components.ts';
 
 export const OrderResponse = component('Order', OrderSchema);
 export const RefundResponse = component('Refund', RefundSchema);
 
-export const nextCursor = orNull(
-  Type.String({ description: 'The cursor of the next page, or null on the last page.' }),
-);
+export const nextCursor = orNull(text('The cursor of the next page, or null on the last page.'));
 
 export const Check = component(
   'Check',
   Type.Object({
     name: Type.String(),
     ok: Type.Boolean(),
-    detail: Type.String({ description: 'What the check found, or why it failed.' }),
+    detail: text('What the check found, or why it failed.'),
   }),
 );
 
@@ -28,9 +26,9 @@ const problemType = {
     pattern: '^/problems/.+$',
     description: 'Identifies the problem. Branch on this field. Later releases may add types.',
   }),
-  title: Type.String({ description: 'A summary for people. Its wording may change.' }),
+  title: text('A summary for people. Its wording may change.'),
   status: Type.Integer({ minimum: 400, maximum: 599 }),
-  detail: Type.String({ description: 'What to do next.' }),
+  detail: text('What to do next.'),
 };
 
 export const ProblemTypeResponse = component('ProblemType', Type.Object(problemType));
@@ -57,22 +55,16 @@ export const ProblemResponse = component(
     ),
     returnable: Type.Optional(OrderSchema.properties.returnable),
     declineCode: Type.Optional(
-      Type.String({ description: 'Why the payment was declined, if the payment service said so.' }),
+      text('Why the payment was declined, if the payment service said so.'),
     ),
     skus: Type.Optional(
       Type.Array(Type.String(), {
         description: 'Up to 100 SKUs that are out of stock, if the inventory service named them.',
       }),
     ),
-    firstOrderId: Type.Optional(
-      Type.String({ description: 'The order that the key placed before a restore lost it.' }),
-    ),
+    firstOrderId: Type.Optional(text('The order that the key placed before a restore lost it.')),
     ...REJECTION_FIELDS,
-    final: Type.Optional(
-      Type.Boolean({
-        description: 'True on a 502 that ended the order. A retry with the same key replays it.',
-      }),
-    ),
+    final: flag('True on a 502 that ended the order. A retry with the same key replays it.'),
     checks: Type.Optional(Type.Array(Check)),
   }),
 );

@@ -49,20 +49,9 @@ export async function explain(
 }
 
 /** A row under the field names that `--json` prints. */
-function rowJson({
-  input: order,
-  compensatedBy: undoneBy,
-  money,
-  // oxlint-disable-next-line no-unused-vars -- it is not stored
-  waitMs,
-  // oxlint-disable-next-line no-unused-vars -- it is not stored
-  failedRefunds,
-  // oxlint-disable-next-line no-unused-vars -- it is not stored
-  allocation,
-  // oxlint-disable-next-line no-unused-vars -- it belongs to the database
-  accountSince,
-  ...rest
-}: OrderRow): object {
+function rowJson({ input: order, compensatedBy: undoneBy, money, ...fields }: OrderRow): object {
+  // oxlint-disable-next-line no-unused-vars -- they are not stored with the order
+  const { waitMs, failedRefunds, allocation, accountSince, ...rest } = fields;
   const { amountRefunded, amountPending, amountKept, amountSettled, dispute } = money;
   return {
     order,

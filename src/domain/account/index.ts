@@ -34,13 +34,7 @@ export { MONEY_ACTIONS, OVERPAID_CAUSES } from './facts/money-actions.ts';
 export type { MoneyAction, Overpayment } from './facts/money-actions.ts';
 export { followsOwnCall, viewAt, withDisputeTime } from './facts/older-data.ts';
 export { amountCapturedOf } from './facts/order-facts.ts';
-export type {
-  Hold,
-  OrderFacts,
-  OwnRefund,
-  SettledRefund,
-  Settlement,
-} from './facts/order-facts.ts';
+export type { Hold, OwnRefund, SettledRefund, Settlement } from './facts/order-facts.ts';
 export { readOf } from './facts/outdated-view.ts';
 export {
   dashboardRefundsSince,

@@ -1,7 +1,7 @@
 /** Stores what operators say about money that no call is returning. No workflow and no history has any of it. */
 import type { FastifyBaseLogger } from 'fastify';
 import { termsFor } from '../../domain/account/index.ts';
-import type { SettledRefund } from '../../domain/account/index.ts';
+import type { SettledRefund, Settlement } from '../../domain/account/index.ts';
 import type { TemporalUi } from '../../orders/documents.ts';
 import { documentOfPart, refundDocuments } from '../../orders/refund-documents.ts';
 import { addMoneyAction } from '../../orders/store/money-action-rows.ts';
@@ -36,14 +36,8 @@ export function createMoneyDecisions(
         const amount = amountOf(order);
         const { payment } = order;
         if (payment === null) throw new Error(`The order ${order.id} has no payment to settle.`);
-        const settlement = {
-          action: 'resolve',
-          ...by,
-          terms: termsFor(payment, isStale, paidOutside),
-          at: now.toISOString(),
-          amount,
-        } as const;
-        logSettlement(order, amount, by);
+        const terms = termsFor(payment, isStale, paidOutside);
+        const settlement = settle(order, by, { terms, at: now.toISOString(), amount });
         return Promise.resolve({ ...payment, settlements: [...payment.settlements, settlement] });
       });
     },
@@ -60,15 +54,8 @@ export function createMoneyDecisions(
         async (tx, { order, now }) => {
           const part = partOf(order);
           const terms = termsFor(order.payment, isStale, true);
-          const settled = {
-            action: 'resolve',
-            ...by,
-            terms,
-            at: now.toISOString(),
-            ...part,
-          } as const;
+          const settled = settle(order, by, { terms, at: now.toISOString(), ...part });
           await refundStore.addSettled(tx, order.tenant, order.id, settled);
-          logSettlement(order, part.amount, by);
           return undefined;
         },
         eventOfLastSettlement,
@@ -101,12 +88,14 @@ export function createMoneyDecisions(
     return settledEvent(data, now);
   }
 
-  /** After a restore, the log is its only record. */
-  function logSettlement(
-    { id: orderId }: OrderRow,
-    amountMinor: number,
-    { operator }: Resolver,
-  ): void {
-    logger.info({ orderId, amountMinor, operator }, 'an operator settles money by other means');
+  /** Makes a settlement and logs it, because after a restore the log is its only record. */
+  function settle<Fields extends Pick<Settlement, 'terms' | 'at' | 'amount'>>(
+    order: OrderRow,
+    by: Resolver,
+    fields: Fields,
+  ) {
+    const logged = { orderId: order.id, amountMinor: fields.amount, operator: by.operator };
+    logger.info(logged, 'an operator settles money by other means');
+    return { action: 'resolve', ...by, ...fields } as const;
   }
 }

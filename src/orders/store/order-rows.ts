@@ -1,6 +1,7 @@
 import { accountOf } from '../../domain/account/index.ts';
 import type {
   Account,
+  Debt,
   Hold,
   MoneyAction,
   PaymentRecord,
@@ -154,6 +155,10 @@ export function toOrderRow(row: Columns): OrderRow {
   };
   return withPayment(order, refundsIn(row), paymentIn(row));
 }
+
+/** @param refundId undefined for the debt of the payment. */
+export const debtIn = ({ debts }: OrderRow, refundId?: string): Debt | undefined =>
+  debts.find((one) => one.refundId === refundId);
 
 export const refundsIn = (row: Columns): readonly RefundRow[] =>
   ((row['refunds'] ?? []) as Columns[]).map(toRefundRow);

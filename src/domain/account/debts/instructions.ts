@@ -65,9 +65,7 @@ export function laterRefunds({ order, refunds, record }: Allocation, since: Date
 }
 
 export const WAIT_FOR_CALL: Next = { do: 'wait', because: 'call' };
-
 export const WAIT_FOR_READ: Next = { do: 'wait', because: 'read' };
-
 export const WAIT_FOR_PROVIDER: Next = { do: 'wait', because: 'pending' };
 
 /** The provider refunds no disputed payment. If $3 is disputed, the other $7 of a held $10 goes outside. */

@@ -96,7 +96,6 @@ function stuckDebt(allocation: Allocation, own: OwnRefund, budget: number): Draw
   // A retry sends the whole refund or nothing. With $40 of $45 refunded, a stuck $10 does not fit.
   const canRetry =
     isSent || sent !== undefined || (!isDisputed && amount <= budget + (held?.amount ?? 0));
-  const { amountOutside: amountDue } = due;
   const paidBy = paymentsOf(
     { kind: 'refund', ...(sent && { id: sent.id }), amount: isSent ? amount : 0 },
     ...(held?.paidBy?.refunds ?? []).map((part) => ({ kind: 'refund', ...part }) as const),
@@ -115,10 +114,10 @@ function stuckDebt(allocation: Allocation, own: OwnRefund, budget: number): Draw
     actions: actionsOf({
       retry: canRetry,
       resolve: !hold,
-      'pay-outside': amountDue !== undefined,
+      'pay-outside': Boolean(due.amountOutside),
       withdraw: !isSent && !hold?.withdraws,
     }),
-    ...(amountDue !== undefined && { amountDue }),
+    ...(due.amountOutside !== undefined && { amountDue: due.amountOutside }),
     ...(ids.length > 0 && {
       stop: {
         refunds: ids,

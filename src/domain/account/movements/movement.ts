@@ -1,5 +1,5 @@
 /** One dated change of an order's money. Documents show this type as it is. */
-import { REFUND_ORIGINS } from '../../refund.ts';
+import type { REFUND_ORIGINS } from '../../refund.ts';
 import type { OwnRefund } from '../facts/order-facts.ts';
 
 export const MOVEMENT_KINDS = [

@@ -5,13 +5,13 @@
 import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
 import type { OrderDispute } from '../../payment-contract.ts';
 import { isKnownCharged, paymentStepOf } from '../../payment-steps.ts';
+import { promisedOutside } from '../allocation/outside-payments.ts';
 import { amountCapturedOf, wasRefunded } from '../facts/order-facts.ts';
 import type { OrderFacts } from '../facts/order-facts.ts';
 import { seenAtMs } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
 import { earliest, msOf } from './movement.ts';
 import type { Booked, EndedRefund, Movement } from './movement.ts';
-import { promisedOutside } from './promised-outside.ts';
 import { refundMovements } from './refund-movements.ts';
 
 /** The payment's dispute as the order saw it at one time. Its amount is the sum of all that stand. */
