@@ -75,7 +75,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     name: 'a dashboard refund that pays two resolves',
     mistake: 'an order has one held resolve',
     tests: domain('comes before a later one'),
-    edits: [{ file: DUES, find: 'amount - amountIn(parts, id)', replace: 'amount' }],
+    edits: [{ file: DUES, find: '(rest.get(id) ?? 0) - amount', replace: 'rest.get(id) ?? 0' }],
   },
   {
     name: 'a part that counts beside its resolve',

@@ -1,5 +1,5 @@
 /** Refunds as clients see them. */
-import { outsideRefund, providerRefundsOf } from '../domain/account/index.ts';
+import { outsideRefund } from '../domain/account/index.ts';
 import type { Debt, OtherRefund, SettledRefund } from '../domain/account/index.ts';
 import { formatMoney, totalOf } from '../domain/money.ts';
 import { warningOf } from '../domain/money-words/debt-words.ts';
@@ -151,12 +151,12 @@ const orderFieldsOf = ({ userId, reference, metadata }: OrderFields): OrderField
 });
 
 function debtFields(
-  { payment, input: { currency } }: OrderRow,
+  { allocation, input: { currency } }: OrderRow,
   debt: Debt | undefined,
 ): Pick<RefundDocument, 'debt' | 'warning' | 'stoppedBy'> {
   if (debt === undefined) return {};
   const stoppedBy = debt.stop?.refunds;
-  const stops = providerRefundsOf(payment).filter(({ id }) => stoppedBy?.includes(id));
+  const stops = allocation.reported.filter(({ id }) => stoppedBy?.includes(id));
   const warning = [
     stoppedBy && debt.state === 'stuck' && whyNotSent(stops, currency),
     warningOf(debt, currency),

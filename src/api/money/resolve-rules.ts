@@ -1,5 +1,4 @@
 /** When a resolve of money may have `paidOutside`. The account decides, and this says why. */
-import { providerRefundsOf } from '../../domain/account/index.ts';
 import type { Debt, Due } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
@@ -54,12 +53,12 @@ export function amountPaidOutside(order: OrderRow, debt: Debt, outside: Outside)
 }
 
 function whyNothingIsDue(order: OrderRow, debt: Debt, { due, isStale }: Outside): string {
-  const { payment, partialCapture, money, input } = order;
+  const { allocation, partialCapture, money, input } = order;
   const { refundId, state, left } = debt;
   if (state === 'failed' || state === 'closed') return instructionOf(debt, input.currency);
   if (refundId === undefined && partialCapture) return partialCaptureAdvice(partialCapture, false);
   const ids = [...debt.paidBy, ...(due?.paidBy?.refunds ?? [])].flatMap(({ id }) => id ?? []);
-  const related = providerRefundsOf(payment).filter(({ id }) => !refundId || ids.includes(id));
+  const related = allocation.reported.filter(({ id }) => !refundId || ids.includes(id));
   const warning = paymentWarning(related, money.dispute, input.currency);
   if (warning !== undefined) return warning;
   if (refundId === undefined)

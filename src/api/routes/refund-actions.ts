@@ -1,5 +1,4 @@
 import { Type } from 'typebox';
-import { providerRefundsOf } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import { isDashboardRefund } from '../../domain/payment-view.ts';
@@ -172,8 +171,8 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
 }
 
 /** A mistyped id would leave the refund stopped, without a word. */
-function requireDashboardRefunds({ payment }: OrderRow, ids: readonly string[]): void {
-  const known = providerRefundsOf(payment).filter(isDashboardRefund);
+function requireDashboardRefunds({ allocation }: OrderRow, ids: readonly string[]): void {
+  const known = allocation.reported.filter(isDashboardRefund);
   const index = ids.findIndex((id) => !known.some((one) => one.id === id));
   if (index >= 0)
     throw invalid(

@@ -36,12 +36,7 @@ export { followsOwnCall, viewAt, withDisputeTime } from './facts/older-data.ts';
 export { amountCapturedOf } from './facts/order-facts.ts';
 export type { Hold, OwnRefund, SettledRefund, Settlement } from './facts/order-facts.ts';
 export { readOf } from './facts/outdated-view.ts';
-export {
-  dashboardRefundsSince,
-  disputeHistoryOf,
-  providerRefundsOf,
-  withView,
-} from './facts/payment-record.ts';
+export { dashboardRefundsSince, disputeHistoryOf, withView } from './facts/payment-record.ts';
 export type { PaymentRecord } from './facts/payment-record.ts';
 export { isPaidOutside, termsFor, termsOf } from './facts/resolve-terms.ts';
 export { MOVEMENT_KINDS } from './movements/movement.ts';

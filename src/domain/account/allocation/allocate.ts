@@ -25,6 +25,8 @@ import { coversOf, partsOf } from './resolve-covers.ts';
 import type { Covers } from './resolve-covers.ts';
 
 export interface Allocation extends Facts, Matches, HeldMoney {
+  /** The provider's refunds, oldest first. */
+  readonly reported: readonly ReportedRefund[];
   readonly dispute: OrderDispute | null;
   /** Whether that dispute rules out refunds. */
   readonly isDisputed: boolean;
@@ -47,6 +49,7 @@ export interface Allocation extends Facts, Matches, HeldMoney {
 
 export function allocate(facts: Facts): Allocation {
   const { order, refunds, record } = facts;
+  const reported = providerRefundsOf(record);
   const dispute = record?.view.dispute ?? null;
   const covers = coversOf(facts);
   const finalCovers = coversOf({ ...facts, refunds: refunds.map(asIfFinal) });
@@ -56,10 +59,7 @@ export function allocate(facts: Facts): Allocation {
 
   const used = [...partsOf(finalCovers.refunds.values()), ...decidedParts(order.moneyActions)];
   const unused = new Map(
-    providerRefundsOf(record).map(({ id, amount }) => [
-      id,
-      Math.max(0, amount - amountIn(used, id)),
-    ]),
+    reported.map(({ id, amount }) => [id, Math.max(0, amount - amountIn(used, id))]),
   );
   const joinable = new Map(refunds.map((own) => [own.id, refundsToJoin(own, record)]));
   const stoppedBy = new Map(
@@ -67,12 +67,15 @@ export function allocate(facts: Facts): Allocation {
       .filter(({ key }) => !refundUnder(key, record?.view))
       .map(({ id }) => [id, joinable.get(id)?.filter((one) => unused.get(one.id)) ?? []]),
   );
-  const known = { ...facts, ...matches, dispute, covers, finalCovers, outside, balance, unused };
+  const known = { ...facts, reported, dispute, finalCovers, balance, unused, joinable };
+  const isDisputed = rulesOutRefunds(dispute);
   return {
     ...known,
+    ...matches,
     ...shareAmongHolds(known),
-    isDisputed: rulesOutRefunds(dispute),
-    joinable,
+    isDisputed,
+    covers,
+    outside,
     stoppedBy,
   };
 }

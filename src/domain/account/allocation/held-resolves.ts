@@ -8,7 +8,6 @@ import { amountIn } from '../facts/money-actions.ts';
 import type { Part } from '../facts/money-actions.ts';
 import { asIfFinal, dashboardRefundsFor } from '../facts/order-facts.ts';
 import type { Facts, OwnRefund } from '../facts/order-facts.ts';
-import { providerRefundsOf } from '../facts/payment-record.ts';
 import { isPaidOutside } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
 import type { Allocation } from './allocate.ts';
@@ -46,7 +45,8 @@ interface FreeMoney {
   readonly unpromised: number;
 }
 
-type Known = Pick<Allocation, keyof Facts | 'dispute' | 'finalCovers' | 'balance' | 'unused'>;
+type Known = Facts &
+  Pick<Allocation, 'reported' | 'dispute' | 'finalCovers' | 'balance' | 'unused' | 'joinable'>;
 
 /** Shares the provider's money among the held resolves of own refunds, oldest first. */
 export function shareAmongHolds(known: Known): HeldMoney {
@@ -105,21 +105,25 @@ export function dueOfResolve(
   return own && free && dueOf(allocation, { ...own, inAdditionTo: named }, free);
 }
 
-function dueOf({ record, balance }: Known, own: OwnRefund, free: FreeMoney): Due {
+function dueOf(
+  { record, reported, joinable, balance }: Known,
+  own: OwnRefund,
+  free: FreeMoney,
+): Due {
   const sent = refundUnder(own.key, record?.view);
   if (sent?.status === 'succeeded') return { amount: 0, isPaid: true };
   // The view may be older than the call's answer.
   if (sent ? sent.status === 'pending' : own.isWaiting)
     return { amount: 0, isPaid: false, isPending: true };
 
-  const later = take(free.refunds, dashboardRefundsFor(own, record), own.amount);
+  const isUnnamed = ({ id }: ReportedRefund): boolean => !own.inAdditionTo?.includes(id);
+  const later = take(free.refunds, joinable.get(own.id)?.filter(isUnnamed) ?? [], own.amount);
   const disputed = Math.min(free.disputed, own.amount - totalOf(later));
   const rest = own.amount - totalOf(later) - disputed;
   const amount = Math.min(rest, free.unpromised);
   // A request for $10 of $45 did not know of an earlier dashboard refund of $40. Then $5 is due, and that refund pays $5.
-  const reported = providerRefundsOf(record);
-  const unnamed = reported.filter(({ id }) => !own.inAdditionTo?.includes(id));
-  const earlier = take(without(free.refunds, later), unnamed.reverse(), rest - amount);
+  const newestFirst = reported.filter(isUnnamed).reverse();
+  const earlier = take(without(free.refunds, later), newestFirst, rest - amount);
   const parts = [...later, ...earlier];
   const isPending = reported.some(
     ({ id, status }) => status === 'pending' && amountIn(parts, id) > 0,
@@ -139,12 +143,12 @@ function dueOf({ record, balance }: Known, own: OwnRefund, free: FreeMoney): Due
  * hold's instruction goes to the holds, and only an earlier one goes to that resolve first.
  */
 function freeMoneyOf(known: Known, heldSinceMs: number): FreeMoney {
-  const { record, dispute, finalCovers, balance, unused } = known;
+  const { record, reported, dispute, finalCovers, balance, unused } = known;
   const precedesHolds = ({ createdAt }: ReportedRefund): boolean =>
     Date.parse(createdAt) < heldSinceMs;
   const linkedRefunds = new Set(listOf(finalCovers).map(({ linked }) => linked));
   let refunds: FreeMoney['refunds'] = new Map(
-    providerRefundsOf(record)
+    reported
       .filter((one) => isDashboardRefund(one) && isLive(one))
       .filter((one) => !precedesHolds(one) || !linkedRefunds.has(one))
       .map(({ id }) => [id, unused.get(id) ?? 0]),
@@ -175,8 +179,11 @@ function take(
   return parts;
 }
 
-const without = (free: FreeMoney['refunds'], parts: readonly Part[]): FreeMoney['refunds'] =>
-  new Map([...free].map(([id, amount]) => [id, amount - amountIn(parts, id)]));
+function without(free: FreeMoney['refunds'], parts: readonly Part[]): FreeMoney['refunds'] {
+  const rest = new Map(free);
+  for (const { id, amount } of parts) rest.set(id, (rest.get(id) ?? 0) - amount);
+  return rest;
+}
 
 /**
  * Completes the terms of a refund's resolve with what has paid it. A payment outside always has `paidBy`, because it may be

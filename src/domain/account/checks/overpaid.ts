@@ -12,7 +12,7 @@ import type { Overpayment } from '../facts/money-actions.ts';
 import { predatesAccount } from '../facts/older-data.ts';
 import { actionsOn, dashboardRefundsFor, settlementsOf } from '../facts/order-facts.ts';
 import type { OwnRefund } from '../facts/order-facts.ts';
-import { factOfStatus, providerRefundsOf, seenAtMs } from '../facts/payment-record.ts';
+import { factOfStatus, seenAtMs } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 
 interface Sign extends Overpayment {
@@ -103,10 +103,10 @@ function refundInFlight(
 
 /** Of $30, an operator pays $15 outside, and the provider then returns all $30. The provider cannot cap that sum. */
 function moreThanCharge(allocation: Allocation): Sign[] {
-  const { record, outside } = allocation;
+  const { record, reported, outside } = allocation;
   if (!record?.view.amountCharged || outside.length === 0) return [];
   const { amountCharged, dispute } = record.view;
-  const refunds = providerRefundsOf(record).filter(isLive);
+  const refunds = reported.filter(isLive);
   const disputes = dispute && amountDisputed(dispute) > 0 ? [dispute] : [];
   const amount = totalOf([...refunds, ...disputes, ...outside]) - amountCharged;
   if (amount <= 0) return [];

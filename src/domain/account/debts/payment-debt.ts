@@ -9,7 +9,6 @@ import { dueOfResolve } from '../allocation/held-resolves.ts';
 import type { Money } from '../allocation/order-money.ts';
 import { lateCompensations } from '../allocation/outside-payments.ts';
 import { amountCapturedOf } from '../facts/order-facts.ts';
-import { providerRefundsOf } from '../facts/payment-record.ts';
 import { isPaidOutside } from '../facts/resolve-terms.ts';
 import { actionsOf, paymentsOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
@@ -82,7 +81,7 @@ export function debtOfPayment(
 }
 
 function whileStuck(allocation: Allocation, step: StepRecord): State {
-  const { order, record, others, isDisputed } = allocation;
+  const { order, record, reported, others, isDisputed } = allocation;
   const { hold, partialCapture } = order;
   const view = record?.view ?? null;
   // Without a view, a payment whose call got no response may be charged.
@@ -91,8 +90,7 @@ function whileStuck(allocation: Allocation, step: StepRecord): State {
   if (resolveOf(step) || hold?.terms)
     return { state: 'open', left, next: WAIT_FOR_CALL, actions: [] };
 
-  const refunds = providerRefundsOf(record);
-  const isPending = refunds.some(({ status }) => status === 'pending');
+  const isPending = reported.some(({ status }) => status === 'pending');
   const canPayOutside = left > 0 && !isPending && !partialCapture;
   return {
     state: hold ? 'held' : 'stuck',
