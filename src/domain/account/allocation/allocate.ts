@@ -5,7 +5,7 @@
  */
 import { rulesOutRefunds } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
-import type { OrderDispute, ReportedRefund } from '../../payment-contract.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
 import { amountIn, decidedParts } from '../facts/money-actions.ts';
@@ -14,9 +14,8 @@ import type { Facts, OwnRefund } from '../facts/order-facts.ts';
 import { providerRefundsOf } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
 import { balanceOf } from './balance.ts';
-import type { Balance } from './balance.ts';
 import { shareAmongHolds } from './held-resolves.ts';
-import type { HeldMoney } from './held-resolves.ts';
+import type { BeforeHolds, HeldMoney } from './held-resolves.ts';
 import { matchRefunds } from './matched-refunds.ts';
 import type { Matches } from './matched-refunds.ts';
 import { outsidePaymentsOf } from './outside-payments.ts';
@@ -24,24 +23,14 @@ import type { OutsidePayment } from './outside-payments.ts';
 import { coversOf, partsOf } from './resolve-covers.ts';
 import type { Covers } from './resolve-covers.ts';
 
-export interface Allocation extends Facts, Matches, HeldMoney {
-  /** The provider's refunds, oldest first. */
-  readonly reported: readonly ReportedRefund[];
-  readonly dispute: OrderDispute | null;
-  /** Whether that dispute rules out refunds. */
+export interface Allocation extends BeforeHolds, Matches, HeldMoney {
+  /** Whether the dispute rules out refunds. */
   readonly isDisputed: boolean;
   /** How the resolves count whose steps have ended. Amounts follow these. */
   readonly covers: Covers;
-  /** The same with the resolves that a workflow has yet to take. Their money is no longer free. */
-  readonly finalCovers: Covers;
   readonly outside: readonly OutsidePayment[];
-  readonly balance: Balance;
-  /** What resolves and decisions leave of each provider's refund, by its id. Of $12, a resolve of $10 leaves $2. */
-  readonly unused: ReadonlyMap<string, number>;
-  /** The live dashboard refunds that a resolve of an open own one could take, by the own one's id. */
-  readonly joinable: ReadonlyMap<string, readonly ReportedRefund[]>;
   /**
-   * Those of them that keep it from being sent: all that are not used up. $10 and $5 are stuck, and a dashboard refund of
+   * The `joinable` refunds that keep a call from being sent: all that are not used up. $10 and $5 are stuck, and a dashboard refund of
    * $10 pays the resolve of the $10: the $5 may be sent. A repeat of a sent refund only asks for its state.
    */
   readonly stoppedBy: ReadonlyMap<string, readonly ReportedRefund[]>;
@@ -55,7 +44,7 @@ export function allocate(facts: Facts): Allocation {
   const finalCovers = coversOf({ ...facts, refunds: refunds.map(asIfFinal) });
   const matches = matchRefunds(facts, covers);
   const outside = outsidePaymentsOf(finalCovers);
-  const balance = balanceOf(facts, matches, totalOf(outside));
+  const balance = balanceOf(facts, matches.matched, totalOf(outside));
 
   const used = [...partsOf(finalCovers.refunds.values()), ...decidedParts(order.moneyActions)];
   const unused = new Map(

@@ -6,12 +6,12 @@
  */
 import { amountDisputed } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
+import type { ReportedRefund } from '../../payment-contract.ts';
 import { isKnownCharged } from '../../payment-steps.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
 import type { Facts, OrderFacts } from '../facts/order-facts.ts';
 import type { ResolveTerms } from '../facts/resolve-terms.ts';
-import type { Matches } from './matched-refunds.ts';
 
 export interface Balance {
   /** The charge, less live refunds, the dispute and payments outside. All instructions together ask for no more. */
@@ -24,7 +24,7 @@ export interface Balance {
 
 export function balanceOf(
   { order, refunds, record }: Facts,
-  { matched }: Matches,
+  matched: ReadonlyMap<string, ReportedRefund>,
   paidOutside: number,
 ): Balance {
   const view = record?.view ?? null;

@@ -1,7 +1,7 @@
 /** Works out how much of each held resolve the provider shows. */
 import { amountDisputed } from '../../dispute.ts';
 import { totalOf } from '../../money.ts';
-import type { ReportedRefund } from '../../payment-contract.ts';
+import type { OrderDispute, ReportedRefund } from '../../payment-contract.ts';
 import { isDashboardRefund, refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
 import { amountIn } from '../facts/money-actions.ts';
@@ -10,9 +10,10 @@ import { asIfFinal, dashboardRefundsFor } from '../facts/order-facts.ts';
 import type { Facts, OwnRefund } from '../facts/order-facts.ts';
 import { isPaidOutside } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
-import type { Allocation } from './allocate.ts';
 import { balanceAt } from './balance.ts';
+import type { Balance } from './balance.ts';
 import { listOf } from './resolve-covers.ts';
+import type { Covers } from './resolve-covers.ts';
 
 export interface Due {
   /** What is still to pay. It is never more than the balance. */
@@ -25,6 +26,20 @@ export interface Due {
   readonly amountOutside?: number;
   /** The money that it shows so far. Absent if it shows none, and if that is the call's own refund. */
   readonly paidBy?: Omit<PaidBy, 'outside'>;
+}
+
+/** The part of the allocation that holds start from. */
+export interface BeforeHolds extends Facts {
+  /** The provider's refunds, oldest first. */
+  readonly reported: readonly ReportedRefund[];
+  readonly dispute: OrderDispute | null;
+  /** How all resolves count, also those that a workflow has yet to take. Their money is no longer free. */
+  readonly finalCovers: Covers;
+  readonly balance: Balance;
+  /** What resolves and decisions leave of each provider's refund, by its id. Of $12, a resolve of $10 leaves $2. */
+  readonly unused: ReadonlyMap<string, number>;
+  /** The live dashboard refunds that a resolve of an open own one could take, by the own one's id. */
+  readonly joinable: ReadonlyMap<string, readonly ReportedRefund[]>;
 }
 
 export interface HeldMoney {
@@ -45,11 +60,8 @@ interface FreeMoney {
   readonly unpromised: number;
 }
 
-type Known = Facts &
-  Pick<Allocation, 'reported' | 'dispute' | 'finalCovers' | 'balance' | 'unused' | 'joinable'>;
-
 /** Shares the provider's money among the held resolves of own refunds, oldest first. */
-export function shareAmongHolds(known: Known): HeldMoney {
+export function shareAmongHolds(known: BeforeHolds): HeldMoney {
   const stuck = known.refunds.filter((own) => asIfFinal(own).state === 'stuck');
   const held = stuck
     .flatMap((own) => (own.hold && !own.hold.withdraws ? { own, at: own.hold.at } : []))
@@ -81,7 +93,7 @@ export function shareAmongHolds(known: Known): HeldMoney {
  * @returns undefined unless the refund's call is stuck, and has no resolve that has taken effect.
  */
 export function dueOfResolve(
-  allocation: Allocation,
+  allocation: BeforeHolds & HeldMoney,
   refundId: string | undefined,
   {
     isStale,
@@ -106,7 +118,7 @@ export function dueOfResolve(
 }
 
 function dueOf(
-  { record, reported, joinable, balance }: Known,
+  { record, reported, joinable, balance }: BeforeHolds,
   own: OwnRefund,
   free: FreeMoney,
 ): Due {
@@ -142,7 +154,7 @@ function dueOf(
  * A resolve of $10 on an operator's word keeps its count without a refund. So a dashboard refund of $10 that follows a
  * hold's instruction goes to the holds, and only an earlier one goes to that resolve first.
  */
-function freeMoneyOf(known: Known, heldSinceMs: number): FreeMoney {
+function freeMoneyOf(known: BeforeHolds, heldSinceMs: number): FreeMoney {
   const { record, reported, dispute, finalCovers, balance, unused } = known;
   const precedesHolds = ({ createdAt }: ReportedRefund): boolean =>
     Date.parse(createdAt) < heldSinceMs;

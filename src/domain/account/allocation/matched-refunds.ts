@@ -2,7 +2,7 @@
 import type { ReportedRefund } from '../../payment-contract.ts';
 import { refundUnder } from '../../payment-view.ts';
 import { amountIn } from '../facts/money-actions.ts';
-import { wasRefunded } from '../facts/order-facts.ts';
+import { wasRefunded } from '../facts/older-data.ts';
 import type { Facts, OrderFacts } from '../facts/order-facts.ts';
 import { isCompensationRejected, withRejection } from '../facts/outdated-view.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';

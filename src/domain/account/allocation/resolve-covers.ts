@@ -8,8 +8,9 @@ import { failureCodeOf, isDashboardRefund, sameIn } from '../../payment-view.ts'
 import { isLive } from '../../refund.ts';
 import { followsOwnCall, viewAt } from '../facts/older-data.ts';
 import { dashboardRefundsLike, isEnded } from '../facts/order-facts.ts';
-import type { Facts, OwnRefund, Settlement } from '../facts/order-facts.ts';
+import type { Facts, OwnRefund } from '../facts/order-facts.ts';
 import { providerRefundsOf } from '../facts/payment-record.ts';
+import type { Settlement } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 import type { PaidBy, ResolveTerms } from '../facts/resolve-terms.ts';
 import { balanceAt } from './balance.ts';

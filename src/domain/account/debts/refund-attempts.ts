@@ -10,7 +10,6 @@ import { dashboardRefundsFor } from '../facts/order-facts.ts';
 import type { OwnRefund } from '../facts/order-facts.ts';
 import { seenAtMs } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
-import type { FailedRefund } from './failed-refunds.ts';
 
 export type AnyRefund = OwnRefund | OtherRefund;
 
@@ -33,7 +32,10 @@ interface Failure {
 }
 
 /** Whether a refund may have been meant to replace a failed one. Of two that have failed, only the newer can. */
-export function follows({ refund, atMs, knownMs, failure }: Attempt, debt: FailedRefund): boolean {
+export function follows(
+  { refund, atMs, knownMs, failure }: Attempt,
+  debt: Required<Attempt>,
+): boolean {
   if (refund === debt.refund || (failure && atMs <= debt.atMs)) return false;
   return debt.failure.knownMs <= knownMs || debt.failure.rivals?.includes(refund.id) === true;
 }

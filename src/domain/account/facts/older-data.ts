@@ -1,10 +1,13 @@
-/** The rules for stored data that lacks what is stored today. A new order needs none of them. */
-import type { StepRecord } from '../../../saga/model/index.ts';
+/** The rules for stored data that lacks what is stored today. */
 import { totalOf } from '../../money.ts';
 import type { PaymentView, ReportedRefund } from '../../payment-contract.ts';
-import { isKnownCharged, paymentStepOf, resolveOf } from '../../payment-steps.ts';
-import type { FailedRefund } from '../debts/failed-refunds.ts';
-import type { Attempt } from '../debts/refund-attempts.ts';
+import {
+  compensationOutcomeOf,
+  isKnownCharged,
+  paymentStepOf,
+  resolveOf,
+} from '../../payment-steps.ts';
+import type { Part } from './money-actions.ts';
 import type { OrderFacts, SettledRefund } from './order-facts.ts';
 import { factOfStatus } from './payment-record.ts';
 import type { PaymentRecord } from './payment-record.ts';
@@ -13,7 +16,7 @@ import type { ResolveTerms } from './resolve-terms.ts';
 export const predatesAccount = ({ accountSince }: OrderFacts, atMs: number): boolean =>
   atMs < (accountSince?.getTime() ?? -Infinity);
 
-/** Whether a refund that the stuck call has made is the same money as the resolve. */
+/** Whether the stuck call's own refund is the same money as the resolve. Some stored terms lack `followsCall`. */
 export const followsOwnCall = ({ paidOutside, followsCall }: ResolveTerms): boolean =>
   !paidOutside || followsCall === true;
 
@@ -55,11 +58,13 @@ export function leftByOlderResolve(
 }
 
 /** Some stored rows have no compensation outcome. In those, a charge that was compensated was refunded. */
-export const impliedOutcome = (
-  { input }: OrderFacts,
-  { state, compensationState }: StepRecord,
-): string | undefined =>
-  state === 'done' && compensationState === 'done' && !input.capture ? 'refunded' : undefined;
+export function wasRefunded(order: OrderFacts): boolean {
+  const payment = paymentStepOf(order);
+  if (payment === undefined) return false;
+  const isReversed =
+    payment.state === 'done' && payment.compensationState === 'done' && !order.input.capture;
+  return (compensationOutcomeOf(payment) ?? (isReversed && 'refunded')) === 'refunded';
+}
 
 /** Some stored records lack the time of their dispute's status. @param changedAt when the dispute last changed. */
 export function withDisputeTime(
@@ -78,12 +83,18 @@ export function withDisputeTime(
  *
  * @returns each refund and settlement, oldest first, with the failed refunds that it pays in turn.
  */
-export function paymentsBySum(
-  failed: readonly FailedRefund[],
-  attempts: readonly Attempt[],
+export function paymentsBySum<
+  Later extends { readonly refund: Part; readonly atMs: number },
+  Failed extends Later & {
+    readonly refundId: string;
+    readonly failure: { readonly knownMs: number };
+  },
+>(
+  failed: readonly Failed[],
+  attempts: readonly Later[],
   settled: readonly SettledRefund[],
-  mayReplace: (attempt: Attempt, debt: FailedRefund) => boolean,
-): { readonly id?: string; readonly amount: number; readonly pays: readonly FailedRefund[] }[] {
+  mayReplace: (attempt: Later, debt: Failed) => boolean,
+): { readonly id?: string; readonly amount: number; readonly pays: readonly Failed[] }[] {
   const events = [...attempts, ...settled.map((one) => ({ ...one, atMs: Date.parse(one.at) }))];
   return events
     .sort((one, other) => one.atMs - other.atMs)

@@ -3,12 +3,11 @@ import type { Intervention, SagaStatus, StepRecord } from '../../../saga/model/i
 import type { Order } from '../../order.ts';
 import type { PartialCapture } from '../../partial-capture.ts';
 import type { ReportedRefund } from '../../payment-contract.ts';
-import { compensationOutcomeOf, paymentStepOf } from '../../payment-steps.ts';
+import { paymentStepOf } from '../../payment-steps.ts';
 import type { RefundStatus } from '../../refund.ts';
 import type { MoneyAction } from './money-actions.ts';
-import { impliedOutcome } from './older-data.ts';
 import { dashboardRefundsSince } from './payment-record.ts';
-import type { PaymentRecord } from './payment-record.ts';
+import type { PaymentRecord, Settlement } from './payment-record.ts';
 
 /** Everything that the account derives from. */
 export interface Facts {
@@ -16,11 +15,6 @@ export interface Facts {
   readonly refunds: readonly OwnRefund[];
   /** Null if the payment was never read. The order's own steps then say everything that is known. */
   readonly record: PaymentRecord | null;
-}
-
-/** An operator's resolve of `money-kept`. */
-export interface Settlement extends Intervention {
-  readonly amount: number;
 }
 
 /** An operator returns a failed refund's money outside the provider. */
@@ -123,15 +117,6 @@ export function asIfFinal(own: OwnRefund): OwnRefund {
   const { state, hold } = own;
   const resolve = own.resolve ?? (hold?.terms && { ...hold, action: 'resolve' as const });
   return state === 'stuck' && resolve ? { ...own, state: 'resolved', resolve } : own;
-}
-
-/** Whether the compensation has refunded the payment. */
-export function wasRefunded(order: OrderFacts): boolean {
-  const payment = paymentStepOf(order);
-  return (
-    payment !== undefined &&
-    (compensationOutcomeOf(payment) ?? impliedOutcome(order, payment)) === 'refunded'
-  );
 }
 
 export const actionsOn = ({ moneyActions = [] }: OrderFacts, id: string): MoneyAction[] =>

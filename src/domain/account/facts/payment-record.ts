@@ -1,7 +1,12 @@
 /** The payment service's view as it is stored with an order, and when the order learned each part of it. */
+import type { Intervention } from '../../../saga/model/index.ts';
 import type { OrderDispute, PaymentView, ReportedRefund } from '../../payment-contract.ts';
 import { isDashboardRefund } from '../../payment-view.ts';
-import type { Settlement } from './order-facts.ts';
+
+/** An operator's resolve of `money-kept`. */
+export interface Settlement extends Intervention {
+  readonly amount: number;
+}
 
 /** The payment service's latest view, as it is stored with an order. */
 export interface PaymentRecord {

@@ -4,7 +4,7 @@ import type { ReportedRefund } from '../../payment-contract.ts';
 import { paymentStepOf } from '../../payment-steps.ts';
 import { isDashboardRefund, refundUnder } from '../../payment-view.ts';
 import { isLive } from '../../refund.ts';
-import { wasRefunded } from '../facts/order-facts.ts';
+import { wasRefunded } from '../facts/older-data.ts';
 import type { OrderFacts } from '../facts/order-facts.ts';
 import { providerRefundsOf, seenAtMs } from '../facts/payment-record.ts';
 import type { PaymentRecord } from '../facts/payment-record.ts';
