@@ -66,7 +66,7 @@ export function createHeldResolves(dependencies: HeldResolveDependencies) {
      * Stores a hold under the order's lock, so that only one of two operators gets theirs.
      *
      * @param choose throws if the operator may not. Nothing is stored then.
-     * @returns the call's hold. It is another's only if an older process has just stored that.
+     * @returns the call's hold.
      */
     place: (
       order: OrderRow,
