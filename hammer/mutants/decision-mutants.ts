@@ -14,7 +14,7 @@ export const DECISION_MUTANTS: readonly TestMutant[] = [
     tests: COMMIT,
     edits: [
       {
-        file: 'src/money/activities/checked-commit.ts',
+        file: 'src/money/before-commit.ts',
         find: 'saga !== orderSaga.workflow',
         replace: 'saga === orderSaga.workflow',
       },

@@ -53,7 +53,7 @@ export const HELD_CALL_MUTANTS: readonly TestMutant[] = [
     tests: guard('which stays so'),
     edits: [
       {
-        file: 'src/money/activities/guarded-calls.ts',
+        file: 'src/money/activities.ts',
         find: 'if (isAttempt) await note(call);',
         replace: 'await note(call);',
       },

@@ -13,7 +13,7 @@ import { isDatabaseUnavailable } from '../platform/postgres/pool.ts';
 import { currentTracing } from '../platform/tracing/tracing.ts';
 import type { StepExecution } from '../saga/model/index.ts';
 import { sagaPlugin } from '../saga/worker/index.ts';
-import { beforeCommitOf } from '../money/activities/checked-commit.ts';
+import { beforeCommitOf } from '../money/before-commit.ts';
 import { refuseOutdatedCalls } from './outdated-calls.ts';
 import { measureAttempt } from './step-metrics.ts';
 

@@ -7,9 +7,10 @@ import type pg from 'pg';
 import { shopStepActivities } from '../activities/checks-and-steps.ts';
 import type { ReadOrder } from '../activities/checks-and-steps.ts';
 import { createActivities } from '../activities/index.ts';
+import { withMoneyRules } from '../money/activities.ts';
+import { bindMoney } from '../money/bind-money.ts';
 import { bindOrders } from '../orders/bind-orders.ts';
 import { bindRefunds } from '../orders/bind-refunds.ts';
-import { bindMoney } from '../money/bind-money.ts';
 import { notedStepsOf } from '../orders/steps.ts';
 import { readOrderRequest } from '../orders/store/orders.ts';
 import { createOverflowQueues, isExpectedWarning } from '../pacing/overflow-queues.ts';
@@ -30,11 +31,8 @@ import { ATTEMPT_OVERHEAD_MS } from '../saga/model/index.ts';
 import { keepTrying } from '../util/keep-trying.ts';
 import { createWebhookWorker } from '../webhooks/worker.ts';
 import { eagerClientOn } from './eager-start.ts';
-import { withGuardedCalls } from '../money/activities/guarded-calls.ts';
 import { readDeploymentId, withKeyDigests } from './key-digests.ts';
 import { workerOptions } from './options.ts';
-import { withPartialCaptures } from '../money/activities/partial-captures.ts';
-import { withReadAfterRejection } from '../money/activities/rejected-compensation.ts';
 import { startStepMetrics } from './step-metrics.ts';
 
 /** Lets a running call end during a shutdown, so that it is not aborted and sent again. */
@@ -97,7 +95,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
   const webhooks = createWebhookWorker(config, logger, pool, client);
   const orders = bindOrders(config, logger, pool, client);
   const refunds = bindRefunds(config, logger, pool, client);
-  const payments = bindMoney({ config, logger, pool, namespace, orders, refunds });
+  const money = bindMoney({ config, logger, pool, namespace, orders, refunds });
   /** One per task queue. Empty until Temporal is reached, and a stop may come before that. */
   let workers: readonly Worker[] = [];
   let eagerClient: OrderWorker['eagerClient'] | undefined;
@@ -139,14 +137,8 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
     const options = await workerOptions(config, logger, {
       orders,
       refunds,
-      activities: {
-        ...withGuardedCalls(
-          withPartialCaptures(withReadAfterRejection(keyed, payments), payments.mirror.store),
-          payments.guard,
-        ),
-        ...webhooks.activities,
-      },
-      checkCommit: payments.checkCommit,
+      activities: { ...withMoneyRules(keyed, money), ...webhooks.activities },
+      checkCommit: money.checkCommit,
       overflowQueues,
     });
     workers = await Promise.all(
@@ -163,7 +155,7 @@ export function createOrderWorker(config: Config, logger: FastifyBaseLogger): Or
       keepRegistering(client.connection, namespace, logger, signal),
       watchRetention(client, namespace, config.idempotencyTtlSeconds, logger, signal),
       webhooks.run(signal),
-      payments.follow(signal),
+      money.follow(signal),
     ]);
     logger.info({ taskQueue, namespace }, 'worker is running');
     await Promise.all([running, upkeep]);

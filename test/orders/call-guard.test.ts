@@ -12,7 +12,7 @@ import { createPaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
 import type { PaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
 import { createHeldCallStore, stepOfCall } from '../../src/orders/store/held-calls.ts';
 import type { MoneyCall } from '../../src/orders/store/held-calls.ts';
-import { withGuardedCalls } from '../../src/money/activities/guarded-calls.ts';
+import { withGuardedCalls } from '../../src/money/activities.ts';
 import { LIMITS, SILENT } from '../support/orders.ts';
 import { createDatabase } from '../support/postgres.ts';
 import type { TestDatabase } from '../support/postgres.ts';

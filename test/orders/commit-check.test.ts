@@ -8,7 +8,7 @@ import { createCommitCheck } from '../../src/money/mirror/commit-check.ts';
 import { createPaymentMirror } from '../../src/money/mirror/payment-mirror.ts';
 import { pendingSteps } from '../../src/saga/common/index.ts';
 import type { SagaStart, StepRecord } from '../../src/saga/common/index.ts';
-import { beforeCommitOf } from '../../src/money/activities/checked-commit.ts';
+import { beforeCommitOf } from '../../src/money/before-commit.ts';
 import { orderSaga } from '../../src/workflows/order-saga.ts';
 import { startServer } from '../support/local-server.ts';
 import { anInput, boundOrders, LIMITS, orderStore, SILENT } from '../support/orders.ts';

@@ -1,9 +1,9 @@
 import { activityInfo, ApplicationFailure } from '@temporalio/activity';
-import { FAILURES } from '../../domain/failures.ts';
-import type { SagaPluginOptions } from '../../saga/worker/index.ts';
-import { reasonOf } from '../../util/reason-of.ts';
-import { orderSaga } from '../../workflows/order-saga.ts';
-import type { CommitCheck } from '../mirror/commit-check.ts';
+import { FAILURES } from '../domain/failures.ts';
+import type { SagaPluginOptions } from '../saga/worker/index.ts';
+import { reasonOf } from '../util/reason-of.ts';
+import { orderSaga } from '../workflows/order-saga.ts';
+import type { CommitCheck } from './mirror/commit-check.ts';
 
 const FIRST_DELAY_MS = 500;
 
