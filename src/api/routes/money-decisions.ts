@@ -2,15 +2,14 @@ import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { decisionOf, withdrawRefund } from '../money/refund-decisions.ts';
 import { refundRequest } from '../money/refund-resolves.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
-import { closed, NoQuery, OrderParams } from '../schemas/common.ts';
+import { closed, OrderParams } from '../schemas/common.ts';
 import { OrderResponse, RefundResponse } from '../schemas/documents.ts';
 import {
-  ACTION_PROBLEMS,
+  operatorAction,
   OperatorBody,
   refundIds,
   resolverOf,
@@ -43,31 +42,24 @@ const AcknowledgeBody = Type.Object(OperatorBody.properties, {
 /** Lets an operator withdraw a refund, decide about a failed one, and acknowledge `overpaid`. None of that moves money. */
 export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, readOrder, payments, decisions, documents } = context;
-  const config = { access: 'operator' } as const;
-  const schema = { tags: ['operators'], querystring: NoQuery };
 
   app.post(
     '/orders/:orderId/refunds/:refundId/withdraw',
-    {
-      config,
-      schema: {
-        ...schema,
-        operationId: 'withdrawRefund',
-        summary: 'Withdraw a stuck or failed refund that is not owed',
-        description:
-          'A stuck refund is held until no call is in flight and a read shows that the provider does not have it. It then fails with the `failureCode` `withdrawn`, restocks nothing, and frees its amount and units. If its call has paid, it succeeds instead. A failed refund only stops being owed. You cannot reverse a withdrawal.',
-        params: RefundParams,
-        body: WithdrawBody,
-        response: {
-          202: jsonResponse(
-            'The withdrawal is stored. The refund’s `debt` says how it stands.',
-            RefundResponse,
-          ),
-        },
-        problems: [...ACTION_PROBLEMS, 'refund-not-stuck', 'refund-not-owed'],
+    operatorAction({
+      operationId: 'withdrawRefund',
+      summary: 'Withdraw a stuck or failed refund that is not owed',
+      description:
+        'A stuck refund is held until no call is in flight and a read shows that the provider does not have it. It then fails with the `failureCode` `withdrawn`, restocks nothing, and frees its amount and units. If its call has paid, it succeeds instead. A failed refund only stops being owed. You cannot reverse a withdrawal.',
+      params: RefundParams,
+      body: WithdrawBody,
+      response: {
+        202: jsonResponse(
+          'The withdrawal is stored. The refund’s `debt` says how it stands.',
+          RefundResponse,
+        ),
       },
-      preValidation: rejectCardData(),
-    },
+      problems: ['refund-not-stuck', 'refund-not-owed'],
+    }),
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const read = (): ReturnType<typeof readRefund> => readRefund(context, request);
@@ -79,23 +71,18 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
 
   app.post(
     '/orders/:orderId/refunds/:refundId/decide',
-    {
-      config,
-      schema: {
-        ...schema,
-        operationId: 'decideRefund',
-        summary: 'Say whether later refunds have paid a failed one',
-        description:
-          'A refund without `replaces` never pays a failed one by itself. It raises a question, which this answers. You cannot reverse a decision.',
-        params: RefundParams,
-        body: DecideBody,
-        response: {
-          200: jsonResponse('The failed refund, with what it still owes.', RefundResponse),
-        },
-        problems: [...ACTION_PROBLEMS, 'refund-not-owed'],
+    operatorAction({
+      operationId: 'decideRefund',
+      summary: 'Say whether later refunds have paid a failed one',
+      description:
+        'A refund without `replaces` never pays a failed one by itself. It raises a question, which this answers. You cannot reverse a decision.',
+      params: RefundParams,
+      body: DecideBody,
+      response: {
+        200: jsonResponse('The failed refund, with what it still owes.', RefundResponse),
       },
-      preValidation: rejectCardData(),
-    },
+      problems: ['refund-not-owed'],
+    }),
     async (request) => {
       const { paidBy = [], inAdditionTo = [] } = request.body;
       if (paidBy.length + inAdditionTo.length === 0)
@@ -115,21 +102,16 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
 
   app.post(
     '/orders/:orderId/acknowledge',
-    {
-      config,
-      schema: {
-        ...schema,
-        operationId: 'acknowledgeOrder',
-        summary: 'Clear the attention overpaid',
-        description:
-          'It clears the present causes, and changes no amount. A new cause raises it again.',
-        params: OrderParams,
-        body: AcknowledgeBody,
-        response: { 200: jsonResponse('The order.', OrderResponse) },
-        problems: [...ACTION_PROBLEMS, 'order-not-overpaid'],
-      },
-      preValidation: rejectCardData(),
-    },
+    operatorAction({
+      operationId: 'acknowledgeOrder',
+      summary: 'Clear the attention overpaid',
+      description:
+        'It clears the present causes, and changes no amount. A new cause raises it again.',
+      params: OrderParams,
+      body: AcknowledgeBody,
+      response: { 200: jsonResponse('The order.', OrderResponse) },
+      problems: ['order-not-overpaid'],
+    }),
     async (request) => {
       const order = await readOrder(request, request.params.orderId);
       const by = resolverOf(authentication.operatorOf(request), request.body);

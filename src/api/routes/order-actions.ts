@@ -7,18 +7,17 @@ import {
   STEP_WITH_COMPENSATION,
   STEPS_WITH_COMPENSATION,
 } from '../../workflows/order-saga.ts';
-import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { orderResponse } from '../openapi/responses.ts';
 import { liftForRetry } from '../money/hold-rules.ts';
 import { compensationRequest, notStuck, resolvePayment } from '../money/payment-resolves.ts';
 import { NO_MONEY, outsideRefused } from '../money/resolve-rules.ts';
 import { invalid } from '../problems.ts';
 import { AcceptedRequest, stateOf } from '../schemas/accepted-request.ts';
-import { closed, NoQuery, OrderParams } from '../schemas/common.ts';
+import { closed, OrderParams } from '../schemas/common.ts';
 import {
-  ACTION_PROBLEMS,
   ACTION_STORED,
   AFTER_RESOLVE,
+  operatorAction,
   OperatorBody,
   requireCheckedAmount,
   RESOLVE_EXAMPLE,
@@ -69,20 +68,14 @@ const ACTIONS = {
 export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, orders, readOrder } = context;
   const schema = {
-    tags: ['operators'],
     params: OrderParams,
-    querystring: NoQuery,
     response: { 202: orderResponse(ACTION_STORED, AcceptedRequest, 'processing') },
   };
-  const problems = [...ACTION_PROBLEMS, 'undo-not-stuck'];
+  const problems = ['undo-not-stuck'];
 
   app.post(
     '/orders/:orderId/undo/retry',
-    {
-      config: { access: 'operator' },
-      schema: { ...ACTIONS.retry, ...schema, body: RetryBody, problems },
-      preValidation: rejectCardData(),
-    },
+    operatorAction({ ...ACTIONS.retry, ...schema, body: RetryBody, problems }),
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const { step, liftHold = false } = request.body;
@@ -97,16 +90,12 @@ export function addOrderActionRoutes(app: HttpApp, context: RouteContext): void 
 
   app.post(
     '/orders/:orderId/undo/resolve',
-    {
-      config: { access: 'operator' },
-      schema: {
-        ...ACTIONS.resolve,
-        ...schema,
-        body: ResolveBody,
-        problems: [...problems, 'paid-outside-refused'],
-      },
-      preValidation: rejectCardData(),
-    },
+    operatorAction({
+      ...ACTIONS.resolve,
+      ...schema,
+      body: ResolveBody,
+      problems: [...problems, 'paid-outside-refused'],
+    }),
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const { step, amount, paidOutside = false, liftHold = false } = request.body;

@@ -8,17 +8,16 @@ import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { targetOf } from '../../saga/internal/index.ts';
 import { refundSaga } from '../../workflows/refund-saga.ts';
-import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { liftForRetry } from '../money/hold-rules.ts';
 import { notStuck, refundRequest, resolveRefund, rowOf } from '../money/refund-resolves.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
-import { closed, NoQuery, optional } from '../schemas/common.ts';
+import { closed, optional } from '../schemas/common.ts';
 import { RefundResponse } from '../schemas/documents.ts';
 import {
-  ACTION_PROBLEMS,
   ACTION_STORED,
   AFTER_RESOLVE,
+  operatorAction,
   OperatorBody,
   refundIds,
   requireCheckedAmount,
@@ -93,27 +92,21 @@ const ACTIONS = {
 export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, refunds, readOrder } = context;
   const schema = {
-    tags: ['operators'],
     params: RefundParams,
-    querystring: NoQuery,
     response: {
       202: jsonResponse(`${ACTION_STORED} Read the refund for its outcome.`, RefundResponse),
     },
   };
-  const problems = [...ACTION_PROBLEMS, 'refund-not-stuck'];
+  const problems = ['refund-not-stuck'];
 
   app.post(
     '/orders/:orderId/refunds/:refundId/retry',
-    {
-      config: { access: 'operator' },
-      schema: {
-        ...ACTIONS.retry,
-        ...schema,
-        body: RetryBody,
-        problems: [...problems, 'retry-refused'],
-      },
-      preValidation: rejectCardData(),
-    },
+    operatorAction({
+      ...ACTIONS.retry,
+      ...schema,
+      body: RetryBody,
+      problems: [...problems, 'retry-refused'],
+    }),
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const refund = await readRefund(context, request);
@@ -140,16 +133,12 @@ export function addRefundActionRoutes(app: HttpApp, context: RouteContext): void
 
   app.post(
     '/orders/:orderId/refunds/:refundId/resolve',
-    {
-      config: { access: 'operator' },
-      schema: {
-        ...ACTIONS.resolve,
-        ...schema,
-        body: ResolveBody,
-        problems: [...problems, 'paid-outside-refused'],
-      },
-      preValidation: rejectCardData(),
-    },
+    operatorAction({
+      ...ACTIONS.resolve,
+      ...schema,
+      body: ResolveBody,
+      problems: [...problems, 'paid-outside-refused'],
+    }),
     async (request, reply) => {
       const order = await readOrder(request, request.params.orderId);
       const {

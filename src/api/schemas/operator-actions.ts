@@ -1,11 +1,12 @@
-/** What the routes that retry or resolve a stuck call have in common. */
+/** What the routes of operators' actions have in common. */
 import type { FastifyRequest } from 'fastify';
 import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
 import { wasNull } from '../hooks/clean-requests.ts';
+import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { invalid } from '../problems.ts';
-import { closed, optional, text, Who } from './common.ts';
+import { closed, NoQuery, optional, text, Who } from './common.ts';
 
 export const OperatorBody = Type.Object(
   {
@@ -69,7 +70,19 @@ export const ACTION_STORED =
 export const AFTER_RESOLVE =
   'No new call is made. A resolve of money without `paidOutside` takes effect once the provider has paid that money. Until then the step stays `stuck`, and has a `hold`. Any other resolve takes effect at once, as does one whose payment can never be read. Then do what the debt’s `next` says, and pay no sooner. Any further retry or resolve of the step returns 409.';
 
-export const ACTION_PROBLEMS = ['card-data-refused', 'not-found'];
+/** The options of a route with which an operator acts. Its `why` is free text, and so must have no card data. */
+export const operatorAction = <Schema extends { readonly problems: readonly string[] }>(
+  schema: Schema,
+) => ({
+  config: { access: 'operator' as const },
+  schema: {
+    ...schema,
+    tags: ['operators'],
+    querystring: NoQuery,
+    problems: ['card-data-refused', 'not-found', ...schema.problems],
+  },
+  preValidation: rejectCardData(),
+});
 
 /** @throws Problem if the resolve has an amount that it would not check, or a null that would settle all that is due. */
 export function requireCheckedAmount(
