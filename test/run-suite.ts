@@ -25,6 +25,7 @@ export async function runSuite(suite: string, options: readonly string[]): Promi
   const total = groups.flat().length;
   const env: NodeJS.ProcessEnv = {
     ...(suite === 'integration' && { TEST_RELEASES: 'last' }),
+    ...(suite === 'release' && { MONEY_RUNS: '40000' }),
     ...process.env,
   };
   // The containers have their own build and their own Temporal.

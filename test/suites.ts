@@ -16,7 +16,7 @@ const SUITES = {
   quick: [
     ['workflows/'],
     ['api/', 'orders/', 'webhooks/', 'e2e/smoke', 'workflows/waits'],
-    ['saga/', '', 'workflows/replay'],
+    ['saga/', '', 'domain/account.property', 'domain/order-money.property', 'workflows/replay'],
   ],
 
   integration: [
@@ -188,6 +188,8 @@ const SUITES = {
       'repo/checkout',
     ],
     ['e2e/restores'],
+    // These run many more stories than in `quick`.
+    ['domain/account.property', 'domain/order-money.property'],
     [NEEDS_QUIET],
   ],
 
