@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { Client } from '@temporalio/client';
-import { msToNumber } from '@temporalio/common';
 import type pg from 'pg';
 import { workflowOptions } from '../../src/saga/client/temporal/workflow-options.ts';
 import { WORKFLOW_TASK_SLOTS } from '../../src/worker/options.ts';
@@ -24,6 +23,6 @@ describe('a worker for local steps', () => {
       {},
     );
 
-    assert.ok(WORKFLOW_TASK_SLOTS.local * SLOW_TASK_MS <= msToNumber(workflowTaskTimeout!));
+    assert.ok(WORKFLOW_TASK_SLOTS.local * SLOW_TASK_MS <= Number(workflowTaskTimeout));
   });
 });

@@ -17,7 +17,7 @@ import type { WorkflowStart } from './runs.ts';
  * makes the next tasks time out too. So the timeout must outlast all the tasks that a slow worker holds. It is no longer
  * than that, because a saga also waits for it if its task is lost, as with a dead worker or an overloaded Temporal.
  */
-const LOCAL_TASK_TIMEOUT = '30s';
+const LOCAL_TASK_TIMEOUT_MS = 30_000;
 
 /** The fairness key is a digest, because Temporal allows it 64 bytes and no codec encrypts it. */
 const priorityOf = (tenant: string, followsEarlierWork: boolean): Priority => ({
@@ -97,7 +97,7 @@ export async function workflowOptions<Input>(
   return {
     workflowType: isRepair ? definition.repair : definition.workflow,
     taskQueue,
-    ...(isLocal && { workflowTaskTimeout: LOCAL_TASK_TIMEOUT }),
+    ...(isLocal && { workflowTaskTimeout: LOCAL_TASK_TIMEOUT_MS }),
     ...(usesPriorities && {
       priority: priorityOf(tenant, isRepair || definition.isForwardOnly === true),
     }),
