@@ -80,7 +80,7 @@ export const OrderSchema = Type.Object({
   ),
   refundable: Type.Optional(
     minorUnits(
-      'The most that a new refund may have. It is 0 while a dispute rules out refunds. Only a webhook that was stored without it lacks it.',
+      'The most that a new refund may have. It is 0 while a dispute rules out refunds. If it is absent, as in an older stored webhook, the amount is unknown.',
     ),
   ),
   amountByOperator: amountIfAny(

@@ -449,6 +449,18 @@ describe('an order’s account in the console', () => {
       });
     }
 
+    it('offers no return in place of a refund if it does not say what is refundable', async () => {
+      await place();
+      await tab.page.route(`**/orders/${orderId}`, async (route) => {
+        const json = { ...((await (await route.fetch()).json()) as object), refundable: undefined };
+        await route.fulfill({ json });
+      });
+      await open();
+
+      await sees(entries(), 'Order confirmed');
+      assert.equal(await tab.page.getByRole('button', { name: /Refund|Return items/ }).count(), 0);
+    });
+
     it('keeps a refund and its failure after a payment outside', async () => {
       await place();
       const refundId = await refund({ amount: 1000 });

@@ -69,7 +69,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   }
 
   const { order, refunds, deliveries, movements } = data;
-  const { refundable = 0 } = order;
+  const { refundable } = order;
   const canChange = !tokens.caller.readOnly;
   const calls = callsOf(data);
   const actions: ActionProps = {
@@ -103,11 +103,13 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
             Cancel order
           </button>
         )}
-        {canChange && (refundable > 0 || order.returnable.length > 0) && (
-          <button type="button" onClick={() => show({ Dialog: RefundDialog })}>
-            {refundable > 0 ? 'Refund' : 'Return items'}
-          </button>
-        )}
+        {canChange &&
+          refundable !== undefined &&
+          (refundable > 0 || order.returnable.length > 0) && (
+            <button type="button" onClick={() => show({ Dialog: RefundDialog })}>
+              {refundable > 0 ? 'Refund' : 'Return items'}
+            </button>
+          )}
       </div>
       <p class="notice" role="status">
         {result?.(data)}
