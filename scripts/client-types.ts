@@ -31,10 +31,11 @@ const PAYABLE = `${CHECKED}; readonly amount: number; readonly way: 'dashboard' 
 const NEXT = [
   `{ readonly do: 'nothing'; readonly because: 'paid' | 'disputed' | 'replaced' | 'withdrawn'; ${DOUBT} }`,
   "{ readonly do: 'wait'; readonly because: 'call' | 'read' | 'pending' }",
+  "{ readonly do: 'wait'; readonly because: 'hold'; readonly who: string }",
   `{ readonly do: 'retry'; ${CHECKED} }`,
   `{ readonly do: 'decide'; readonly about: readonly string[]; ${CHECKED} }`,
   `{ readonly do: 'pay'; ${PAYABLE} }`,
-  `{ readonly do: 'taken-on'; readonly who: string; readonly at: string; ${PAYABLE} }`,
+  `{ readonly do: 'taken-on'; readonly who: string; readonly operator?: string; readonly at: string; ${PAYABLE} }`,
 ].join(' | ');
 
 /** Beyond this, an enum is a lookup table, such as the currencies, which the API takes in any case. */

@@ -216,6 +216,7 @@ const SUITES = {
       'console/dialogs',
       'console/money',
       'console/playground',
+      'console/queue',
       'console/reference',
       'console/search',
       'console/sign-in',

@@ -127,12 +127,13 @@ async function webhook(body, headers) {
   return {};
 }
 
-/** The units that have not been returned, or none if the order is disputed, is fully refunded, or owes a failed refund. */
+/** The units that have not been returned, or none if the order is disputed, has a rejected return, or is all refunded or owed. */
 function unitsToShip(order) {
-  const { amount, amountRefunded, amountPending = 0, failedRefunds, dispute } = order;
-  const isRefunded = amountRefunded + amountPending >= amount;
+  const { amount, amountRefunded, amountPending = 0, failedRefunds = [], dispute } = order;
+  const owed = failedRefunds.reduce((sum, { amountOwed }) => sum + amountOwed, 0);
+  const isRefunded = amountRefunded + amountPending + owed >= amount;
   const isDisputed = dispute && !['won', 'prevented', 'warning_closed'].includes(dispute.status);
-  return isRefunded || isDisputed || failedRefunds ? [] : order.returnable;
+  return isRefunded || isDisputed || order.rejectedReturns ? [] : order.returnable;
 }
 
 const ROUTES = {

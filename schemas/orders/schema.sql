@@ -2,6 +2,21 @@
 -- It is for reading, and nothing runs it. `node scripts/schemas.ts` generates it.
 -- Each "See" names the files in migrations/orders whose comments explain what follows.
 
+-- See 0040.
+CREATE TABLE account_attention (
+  order_id  text NOT NULL,
+  attention text NOT NULL,
+  CONSTRAINT account_attention_pkey PRIMARY KEY (order_id, attention)
+);
+
+-- See 0040.
+CREATE TABLE account_checks (
+  check_id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  order_id text NOT NULL,
+  CONSTRAINT account_checks_pkey PRIMARY KEY (check_id)
+);
+CREATE INDEX account_checks_order_id ON account_checks (order_id);
+
 -- See 0001, 0018.
 CREATE TABLE claims (
   tenant          text NOT NULL,
@@ -146,7 +161,7 @@ CREATE TABLE order_money_times (
   CONSTRAINT order_money_times_pkey PRIMARY KEY (is_resolve, at, order_id)
 );
 
--- See 0014, 0021, 0026, 0032, 0034, 0035.
+-- See 0014, 0021, 0026, 0032, 0034, 0035, 0040.
 CREATE TABLE order_payments (
   order_id             text NOT NULL,
   view                 jsonb NOT NULL,
@@ -179,6 +194,9 @@ CREATE TRIGGER note_dispute_change BEFORE INSERT OR UPDATE OF view ON order_paym
   EXECUTE FUNCTION note_dispute_change();
 CREATE TRIGGER note_money_times AFTER INSERT OR UPDATE ON order_payments FOR EACH ROW
   EXECUTE FUNCTION note_money_times();
+CREATE TRIGGER note_read AFTER UPDATE OF seen_at, open_state ON order_payments FOR EACH ROW
+  WHEN (new.seen_at <> old.seen_at OR new.open_state IS DISTINCT FROM old.open_state)
+  EXECUTE FUNCTION note_payment_read();
 CREATE TRIGGER redact BEFORE UPDATE OF settlements ON order_payments FOR EACH ROW
   WHEN (new.settlements <> old.settlements)
   EXECUTE FUNCTION redact_settlements();
@@ -647,7 +665,7 @@ begin
 end
 $function$;
 
--- See 0032.
+-- See 0040.
 CREATE FUNCTION note_order_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -657,6 +675,18 @@ begin
   select case when tg_argv[0] = 'steps' then updated_at else now() end, order_id, tenant, created_at
   from orders where order_id = coalesce(new.order_id, old.order_id)
   on conflict do nothing;
+  perform request_account_check(coalesce(new.order_id, old.order_id));
+  return null;
+end
+$function$;
+
+-- See 0040.
+CREATE FUNCTION note_payment_read()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+begin
+  perform request_account_check(new.order_id);
   return null;
 end
 $function$;
@@ -842,6 +872,19 @@ begin
       from jsonb_each(subject -> 'step_notes')));
   end if;
   return subject;
+end
+$function$;
+
+-- See 0040.
+CREATE FUNCTION request_account_check(id text)
+ RETURNS void
+ LANGUAGE plpgsql
+AS $function$
+begin
+  insert into account_checks (order_id) select id
+  where exists (select from order_refunds where order_id = id and (status = 'cancelled' or failed_later_at is not null))
+    or exists (select from order_payments where order_id = id and view @? '$.providerRefunds[*] ? (@.status == "failed")')
+    or exists (select from account_attention where order_id = id);
 end
 $function$;
 

@@ -115,12 +115,13 @@ export const API_PROBLEMS = problemTypes({
     status: 409,
     title: 'The refund owes no such money',
     detail:
-      'Nothing was stored. Only a failed refund that still owes money can be replaced or decided, and only such a refund or a stuck one can be withdrawn. Read its debt.',
+      'Nothing was stored. Only a failed refund that still owes money can be replaced or decided, and only such a refund or a stuck one can be withdrawn. If its debt offers decide, that comes before a replacement.',
   },
   'order-not-overpaid': {
     status: 409,
     title: 'The order has nothing to acknowledge',
-    detail: 'Only an order whose attention has overpaid takes an acknowledgement.',
+    detail:
+      'An acknowledgement needs the attention overpaid, or the refundId of one of the order’s rejectedReturns.',
   },
   'signature-invalid': {
     status: 400,

@@ -17,6 +17,8 @@ const ATTENTION_LABELS: Readonly<Record<string, string>> = {
   'money-kept': 'Money kept',
   'refund-returned': 'Refund returned',
   overpaid: 'May be paid twice',
+  'refund-owed': 'Refund owed',
+  'restock-due': 'Goods to restock',
 } satisfies Record<Attention, string>;
 
 /** A newer API may send a value that this release does not know. */

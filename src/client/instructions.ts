@@ -1,6 +1,6 @@
 /** What an operator does after a resolve. The CLI and the console show the same sentence. For money, that is a debt's `next`. */
 import type { Debt } from '../domain/account/index.ts';
-import { instructionOf, WAIT } from '../domain/money-words/debt-words.ts';
+import { instructionOf, resolverInstructionOf, WAIT } from '../domain/money-words/debt-words.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.ts';
 import { shopNameOf } from './order.ts';
 
@@ -9,6 +9,35 @@ export interface OrderFacts {
   /** All of the order's refunds, oldest first. */
   readonly refunds: readonly RefundDocument[];
 }
+
+/** An operator: the name that they give, which defaults to that of their token, and that token's. */
+export interface Reader {
+  readonly who: string;
+  readonly operator?: string;
+}
+
+export const isReader = ({ who, operator }: Reader, reader: Reader | undefined): boolean =>
+  who === reader?.who && operator !== undefined && operator === reader.operator;
+
+/** A debt that has ended is not shown, unless someone has to pay or to check. */
+export const isShown = ({ state, next }: Debt): boolean =>
+  state !== 'closed' || next.do !== 'nothing' || next.doubt !== undefined;
+
+/** Tells the reader to pay what they have taken on, unless that money may have been too much since. */
+export function instructionFor(
+  debt: Debt,
+  order: OrderDocument,
+  reader: Reader | undefined,
+): string {
+  const { next } = debt;
+  const isToPay =
+    next.do === 'taken-on' && isReader(next, reader) && !isOverpaidSince(order, next.at);
+  return (isToPay ? resolverInstructionOf : instructionOf)(debt, order.currency);
+}
+
+const isOverpaidSince = ({ overpaid, moneyActions = [] }: OrderDocument, since: string): boolean =>
+  overpaid !== undefined ||
+  moneyActions.some(({ causes, at }) => causes && Date.parse(at) > Date.parse(since));
 
 const DONE = 'Do nothing: the service has done it.';
 
@@ -27,10 +56,11 @@ export const debtOfPayment = ({ debts = [] }: OrderDocument): Debt | undefined =
 export function compensationInstruction(
   step: StepDocument,
   order: OrderDocument,
+  reader?: Reader,
 ): string | undefined {
   if (step.name === 'payment') {
     const debt = debtOfPayment(order);
-    return debt && instructionOf(debt, order.currency);
+    return debt && isShown(debt) ? instructionFor(debt, order, reader) : undefined;
   }
   const state = step.compensationState;
   if (state !== 'resolved' && !hasResolve(step)) return undefined;

@@ -60,11 +60,11 @@ const inWords = (identifier: string): string =>
 export function verbsOf(steps: readonly StepDocument[], name: string): ReturnType<typeof labelsOf> {
   const capture = steps.find((step) => step.name === 'capture');
   if (name !== 'payment' || capture === undefined) return labelsOf(name);
-  if (isAuthorization(steps)) return { run: 'Authorize', compensate: 'Release hold' };
+  if (isAuthorization(steps)) return { run: 'Authorize', compensate: 'Release authorization' };
   const isCharged =
     capture.state === 'done' ||
     steps.some((step) => step.name === name && step.compensationOutcome === 'refunded');
-  return { run: 'Authorize', compensate: isCharged ? 'Refund' : 'Release hold or refund' };
+  return { run: 'Authorize', compensate: isCharged ? 'Refund' : 'Release authorization or refund' };
 }
 
 /** What a step has reported, as pairs of a name and a text. */

@@ -27,7 +27,7 @@ export class Refunds {
     return this.#list(`${orderPath(orderId)}/refunds`, options);
   }
 
-  /** The oldest 100 refunds that need an operator. */
+  /** At most 100 refunds that need an operator: the stuck ones, and then the failed ones that are owed. */
   async needingAttention(options: CallOptions = {}): Promise<readonly Refund[]> {
     return this.#list('/refunds/needing-attention', options);
   }

@@ -31,7 +31,8 @@ export interface Attention {
   readonly hasMore: boolean;
 }
 
-const needsOperator = ({ isStuck, debt }: Call): boolean => isStuck || debt?.state === 'kept';
+const needsOperator = ({ isStuck, debt }: Call): boolean =>
+  isStuck || debt?.state === 'kept' || debt?.state === 'failed';
 
 const nameWithHolder = ({ name, step: { hold } }: Call): string =>
   hold ? `${name}, held by ${actorOf(hold)}` : name;
@@ -53,7 +54,13 @@ export function useAttention(token: string): Polled<Attention> {
       // After a restore, a refund's order may be missing for a while.
       const known = byOrder.get(refund.orderId) ?? {
         ...refund,
-        attention: ['refund-stuck'],
+        attention: [
+          refund.needsAttention
+            ? 'refund-stuck'
+            : refund.debt?.state === 'failed'
+              ? 'refund-owed'
+              : 'restock-due',
+        ],
         stuck: [],
       };
       byOrder.set(refund.orderId, {
@@ -61,7 +68,8 @@ export function useAttention(token: string): Polled<Attention> {
         stuck: [...known.stuck, ...refundCalls(refund).filter(needsOperator)],
       });
     }
-    const cases = [...byOrder.values()];
+    // The list learns a moment later that a case has ended.
+    const cases = [...byOrder.values()].filter(({ attention }) => attention.length > 0);
     cases.sort((one, other) => one.createdAt.localeCompare(other.createdAt));
     return { cases, hasMore: nextCursor !== null || refunds.length === LIMIT };
   };
@@ -85,9 +93,7 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
     <>
       <h1>Needs an operator</h1>
       <p class="quiet">
-        Orders that are overdue, keep a customer's money, may have paid a customer twice, have a
-        returned refund, or have a stuck compensation or refund, oldest first. Open one to see what
-        to do.
+        Each order whose money or goods wait for someone, oldest first. Open one to see what to do.
       </p>
       <Failure text={failure} />
       {data?.cases.length === 0 && failure === '' && (
@@ -100,7 +106,7 @@ export function AttentionPage({ data, failure }: Polled<Attention>) {
               <th>Order</th>
               <th class="number">Amount</th>
               <th>Why</th>
-              <th>What is stuck</th>
+              <th>What waits</th>
               <th>Customer</th>
               <th>Created</th>
             </tr>

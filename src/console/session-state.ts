@@ -10,12 +10,14 @@ export function endSession(keptName: string): void {
   }
 }
 
+export function storedAs<T>(name: string, initial: T): T {
+  const stored = sessionStorage.getItem(name);
+  return stored === null ? initial : (JSON.parse(stored) as T);
+}
+
 /** State in `sessionStorage`: it survives a reload and ends with the tab. The setter stores it before it returns. */
 export function useSessionState<T>(name: string, initial: T): readonly [T, (value: T) => void] {
-  const [value, setValue] = useState<T>(() => {
-    const stored = sessionStorage.getItem(name);
-    return stored === null ? initial : (JSON.parse(stored) as T);
-  });
+  const [value, setValue] = useState<T>(() => storedAs(name, initial));
   const session = sessionsEnded;
   return [
     value,

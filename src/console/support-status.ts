@@ -11,7 +11,6 @@ export function supportStatus(order: OrderDocument): readonly [label: string, to
   if (rulesOutRefunds(dispute) || /^warning_(?!closed)/.test(dispute?.status ?? ''))
     return ['Disputed', 'bad'];
   if (order.hasUnpaidResolve) return ['Refund may be owed', 'bad'];
-  if (order.failedRefunds) return ['Refund failed', 'bad'];
   if (order.amountByOperator || order.debts?.some(({ next }) => next.do === 'taken-on'))
     return ['Refund left to an operator', 'calm'];
   if (status === 'confirmed') {

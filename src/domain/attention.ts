@@ -6,5 +6,7 @@ export const ATTENTION_VALUES = [
   'money-kept',
   'refund-returned',
   'overpaid',
+  'refund-owed',
+  'restock-due',
 ] as const;
 export type Attention = (typeof ATTENTION_VALUES)[number];

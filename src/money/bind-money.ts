@@ -2,10 +2,12 @@ import type { FastifyBaseLogger } from 'fastify';
 import type pg from 'pg';
 import type { Orders } from '../orders/bind-orders.ts';
 import type { Refunds } from '../orders/bind-refunds.ts';
+import { checkAccounts } from '../orders/store/account-checks.ts';
 import { createHeldCallStore } from '../orders/store/held-calls.ts';
 import { createRefundStore } from '../orders/store/refunds.ts';
 import { limitsOf } from '../platform/config/config.ts';
 import type { Config } from '../platform/config/config.ts';
+import { keepDoing } from '../util/keep-doing.ts';
 import { FEED_SECONDS, followChanges } from './mirror/change-feed.ts';
 import { createCommitCheck } from './mirror/commit-check.ts';
 import { createPaymentMirror } from './mirror/payment-mirror.ts';
@@ -22,6 +24,8 @@ interface MoneyDependencies {
   readonly orders: Orders;
   readonly refunds: Refunds;
 }
+
+const ACCOUNT_CHECKS = { intervalMs: 1_000, retryMs: 10_000 };
 
 export type BoundMoney = ReturnType<typeof bindMoney>;
 
@@ -63,8 +67,17 @@ export function bindMoney(dependencies: MoneyDependencies) {
     guard: createCallGuard(store, calls, hasChanges ? updates : undefined),
     /** The check before a commit, which needs the capability `changes`. */
     checkCommit: hasChanges ? createCommitCheck(payment, orders, mirror, logger) : undefined,
-    /** Follows the change feed until the signal aborts, if the service has one. It never rejects. */
-    follow: (signal: AbortSignal): Promise<void> =>
-      hasChanges ? followChanges(feed, signal) : Promise.resolve(),
+    /** Checks the changed accounts, and follows the service's change feed if it has one. It never rejects. */
+    async follow(signal: AbortSignal): Promise<void> {
+      await Promise.all([
+        keepDoing(
+          () => checkAccounts(pool, limitsOf(config), signal),
+          ACCOUNT_CHECKS,
+          (err) => logger.warn({ err }, 'cannot update the list of owed refunds now'),
+          signal,
+        ),
+        hasChanges ? followChanges(feed, signal) : undefined,
+      ]);
+    },
   };
 }

@@ -28,8 +28,8 @@ const NextSchema = Type.Unsafe<Next>(
       ),
       because: Type.Optional(
         word(
-          ['paid', 'disputed', 'replaced', 'withdrawn', 'call', 'read', 'pending'],
-          'Why there is nothing to do, or what to wait for.',
+          ['paid', 'disputed', 'replaced', 'withdrawn', 'call', 'read', 'pending', 'hold'],
+          'Why there is nothing to do, or what to wait for. `hold` is an older hold, which a dashboard refund would pay first.',
         ),
       ),
       about: Type.Optional(
@@ -49,12 +49,30 @@ const NextSchema = Type.Unsafe<Next>(
           'Check the provider first: a call got no response, the payment could not be read, no charge is known, or staff have captured a part.',
         ),
       ),
-      who: Type.Optional(text('With `taken-on`: the operator’s name.')),
+      who: Type.Optional(
+        text('The name of the operator who has taken it on, or has the older hold.'),
+      ),
+      operator: Type.Optional(text('With `taken-on`: the name of their token.')),
       at: Type.Optional(time('With `taken-on`: when they took it on.')),
     },
     { description: 'The one thing to do about the debt.' },
   ),
 );
+
+const namedRefunds = (description: string) =>
+  Type.Optional(
+    Type.Array(
+      Type.Object({
+        id: Type.String(),
+        amount: minorUnits('All of it, also if resolves have taken parts.'),
+        createdAt: time('When it was made or requested.'),
+        unused: Type.Optional(
+          minorUnits('What resolves and decisions have left of it, if they have taken any.'),
+        ),
+      }),
+      { description },
+    ),
+  );
 
 export const DebtSchema = Type.Object({
   refundId: Type.Optional(refundId),
@@ -71,18 +89,28 @@ export const DebtSchema = Type.Object({
     }),
   ),
   left: minorUnits('What the customer is still owed.'),
+  lacking: Type.Optional(
+    minorUnits(
+      'Of a `failed` debt: what has not reached the customer. `left` is less if less of the charge remains.',
+    ),
+  ),
   next: NextSchema,
   actions: Type.Array(
     word(DEBT_ACTIONS, '`pay-outside` is a resolve with `paidOutside`, and `refund` a new refund.'),
     { description: 'What may be done about it now.' },
   ),
   amountDue: Type.Optional(
-    minorUnits('What `pay-outside` pays. Send it as the resolve’s `amount`.'),
+    minorUnits(
+      'What `pay-outside` pays. Send it as the resolve’s `amount`. If it is absent, that action needs `inAdditionTo` and `stop.amountDue`.',
+    ),
   ),
   stop: Type.Optional(
     Type.Object(
       {
         refunds: ids('Their IDs at the provider.'),
+        amountSoFar: minorUnits(
+          'All that the order has returned, with the provider’s pending refunds.',
+        ),
         amountInAll: minorUnits('What the customer has after a retry in addition to them.'),
         amountDue: minorUnits('What is left to pay after a resolve in addition to them.'),
       },
@@ -91,6 +119,9 @@ export const DebtSchema = Type.Object({
           'The refunds that were made at the provider, and keep its call from being sent.',
       },
     ),
+  ),
+  namedRefunds: namedRefunds(
+    'The refunds whose IDs are in `next` or `stop`, or in `paidBy` before it is closed.',
   ),
 });
 
@@ -102,6 +133,7 @@ export const OverpaymentSchema = Type.Object({
   refundId: Type.Optional(refundId),
   payments: ids('The provider’s IDs of the refunds and the dispute.'),
   amount: minorUnits('How much may be too much.'),
+  namedRefunds: namedRefunds('The refunds in `payments`. An acknowledgement does not keep them.'),
 });
 
 export const MoneyActionSchema = Type.Object({

@@ -3,6 +3,7 @@ import {
   amountCapturedOf,
   disputeHistoryOf,
   isPaidOutside,
+  namedRefundsOf,
   termsOf,
 } from '../domain/account/index.ts';
 import type { Debt, Hold, Settlement } from '../domain/account/index.ts';
@@ -41,9 +42,14 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     row.money;
   const amountCaptured = amountCapturedOf(row, row.payment);
   const returnedRefunds = returnedRefundsIn(row.payment?.view);
-  const { debts, overpaid, moneyActions } = row;
-  const failedRefunds = debts.flatMap(({ refundId, actions, left }) =>
-    refundId !== undefined && actions.includes('refund') ? { refundId, amountOwed: left } : [],
+  const { debts, moneyActions, rejectedReturns } = row;
+  const overpaid = row.overpaid.map((one) => ({
+    ...one,
+    namedRefunds: namedRefundsOf(row.allocation, one.payments),
+  }));
+  const failedRefunds = (row.allocation.isDisputed ? [] : debts).flatMap(
+    ({ refundId, state, left }) =>
+      refundId !== undefined && state === 'failed' ? { refundId, amountOwed: left } : [],
   );
   const ofPayment = debts.find(({ refundId }) => refundId === undefined);
   const workflowError = workflowErrorOf(row);
@@ -77,6 +83,7 @@ export function documentOfRow(ui: TemporalUi, row: OrderRow): OrderDocument {
     currency: order.currency,
     items: order.items,
     returnable: row.returnable,
+    ...(rejectedReturns.length > 0 && { rejectedReturns }),
     paymentId: details.paymentId ?? null,
     nextAction: null,
     steps: steps.map((step) => ({

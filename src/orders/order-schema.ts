@@ -62,7 +62,7 @@ export const OrderSchema = Type.Object({
     Type.Unsafe<Attention>({ type: 'string', examples: [...ATTENTION_VALUES] }),
     {
       description:
-        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, `money-kept` that the provider still has the money of a cancelled order, `refund-returned` that it has `returnedRefunds`, and `overpaid` that the customer may be paid twice. Later releases may add values.',
+        'Why the order needs an operator. It is empty for a healthy order. `overdue` means that the order or one of its refunds is open past all its deadlines or has a workflow that keeps failing, `money-kept` that the provider still has the money of a cancelled order, `refund-returned` that it has `returnedRefunds`, `overpaid` that the customer may be paid twice, `refund-owed` that one of its `debts` is `failed`, and `restock-due` that the debt of one of its `rejectedReturns` has ended. Later releases may add values.',
     },
   ),
   workflowError: Type.Optional(
@@ -191,6 +191,15 @@ export const OrderSchema = Type.Object({
   items: units('What was ordered.'),
   returnable: units(
     'The units of a confirmed order that no refund has returned or is about to return.',
+  ),
+  rejectedReturns: Type.Optional(
+    Type.Array(
+      Type.Object({ refundId, items: units('Its units that no later restock has taken.') }),
+      {
+        description:
+          'The returns whose money the provider has rejected. Their units are in `returnable`, but must not ship. Any later restock takes them first. Absent if there is none.',
+      },
+    ),
   ),
   steps: Type.Array(StepSchema),
   reason: orNull(

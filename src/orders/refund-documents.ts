@@ -1,11 +1,10 @@
 /** Refunds as clients see them. */
 import { outsideRefund } from '../domain/account/index.ts';
 import type { Debt, OtherRefund, SettledRefund } from '../domain/account/index.ts';
-import { formatMoney, totalOf } from '../domain/money.ts';
 import { warningOf } from '../domain/money-words/debt-words.ts';
 import { paymentWarning } from '../domain/money-words/money-statement.ts';
 import type { ReportedRefund } from '../domain/payment-contract.ts';
-import { failureCodeOf } from '../domain/payment-view.ts';
+import { failureCodeOf, sameIn } from '../domain/payment-view.ts';
 import { isLive } from '../domain/refund.ts';
 import { pendingSteps, withNotes } from '../saga/model/index.ts';
 import { refundSaga } from '../workflows/refund-saga.ts';
@@ -46,7 +45,7 @@ export function documentOfRefund(ui: TemporalUi, row: RefundRow, order?: OrderRo
     currency,
     status: refundStatusOf(row),
     origin: 'api',
-    ...providerFieldsOf(isPaid ? undefined : reported, currency, isInOperatorsHands),
+    ...providerFieldsOf(isPaid ? undefined : reported, order, currency, isInOperatorsHands),
     ...(replaces !== undefined && { replaces }),
     ...(order && debtFields(order, debt)),
     // The call may have ended since the view was read.
@@ -83,7 +82,7 @@ export function documentOfReported(order: OrderRow, reported: OtherRefund): Refu
     currency,
     status,
     origin: isOwn || isCompensation || isOutside ? 'api' : 'provider',
-    ...providerFieldsOf(isOutside ? undefined : reported, currency, isCompensation),
+    ...providerFieldsOf(isOutside ? undefined : reported, order, currency, isCompensation),
     ...(isOutside && {
       warning: `An operator has paid this part of ${partOf} outside the provider.`,
     }),
@@ -151,26 +150,13 @@ const orderFieldsOf = ({ userId, reference, metadata }: OrderFields): OrderField
 });
 
 function debtFields(
-  { allocation, input: { currency } }: OrderRow,
+  { input: { currency } }: OrderRow,
   debt: Debt | undefined,
 ): Pick<RefundDocument, 'debt' | 'warning' | 'stoppedBy'> {
   if (debt === undefined) return {};
   const stoppedBy = debt.stop?.refunds;
-  const stops = allocation.reported.filter(({ id }) => stoppedBy?.includes(id));
-  const warning = [
-    stoppedBy && debt.state === 'stuck' && whyNotSent(stops, currency),
-    warningOf(debt, currency),
-  ]
-    .filter(Boolean)
-    .join(' ');
+  const warning = warningOf(debt, currency);
   return { debt, ...(warning && { warning }), ...(stoppedBy && { stoppedBy }) };
-}
-
-/** It stays in the step's `lastError`, so it has no advice that could become wrong. */
-export function whyNotSent(stoppedBy: readonly ReportedRefund[], currency: string): string {
-  const amount = formatMoney(totalOf(stoppedBy), currency);
-  const what = stoppedBy.length === 1 ? 'a refund' : 'refunds';
-  return `Not sent: someone has made ${what} of ${amount} at the provider since this one was requested (${stoppedBy.map(({ id }) => id).join(', ')}).`;
 }
 
 /** A failed refund is settled after its saga has ended, so its own record does not show that. */
@@ -198,10 +184,17 @@ function withSettlement(refund: RefundDocument, { settledRefunds }: OrderRow): R
   };
 }
 
-function providerFieldsOf(reported: ReportedRefund | undefined, currency: string, warns: boolean) {
+/** @param reported may have the amount of only a part. */
+function providerFieldsOf(
+  reported: ReportedRefund | undefined,
+  order: OrderRow | undefined,
+  currency: string,
+  warns: boolean,
+) {
+  const whole = reported && (sameIn(order?.payment?.view ?? null, reported) ?? reported);
   const warning = warns && reported && paymentWarning([reported], null, currency);
   return {
-    ...(reported && { providerRefundId: reported.id }),
+    ...(whole && { providerRefundId: whole.id, providerAmount: whole.amount }),
     pendingReason: reported?.pendingReason ?? null,
     ...(warning && { warning }),
   };

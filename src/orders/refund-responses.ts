@@ -5,13 +5,12 @@ import type { StoredResponse } from '../saga/postgres/index.ts';
 import type { ReportedStep } from './steps.ts';
 import { isWithdrawn } from './store/refund-rows.ts';
 
-/** Stored responses contain these texts, so they never change. */
 export const REFUND_FAILED: ProblemType = {
   slug: 'refund-failed',
   status: 422,
   title: 'The refund was rejected',
   detail:
-    'The payment provider rejected the refund, and the amount can be refunded again. Read the refund for its failureCode. To try again, use a new key.',
+    'The payment provider rejected the refund, and its money is still owed. Read the refund for its failureCode. To try again, repeat the request under a new key, with this refundId as replaces.',
 };
 
 const WITHDRAWN_DETAIL =

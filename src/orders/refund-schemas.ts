@@ -49,6 +49,11 @@ export const RefundSchema = Type.Object({
   providerRefundId: Type.Optional(
     text('The provider’s id, if it is known. Absent if our call has paid the refund.'),
   ),
+  providerAmount: Type.Optional(
+    minorUnits(
+      'The whole amount of `providerRefundId`. It differs from `amount` if a resolve has taken a part of that refund, or has taken several.',
+    ),
+  ),
   pendingReason: orNull(text('The provider’s reason why it is pending.')),
   replaces: Type.Optional(refundId),
   debt: Type.Optional(DebtSchema),

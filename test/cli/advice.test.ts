@@ -157,9 +157,10 @@ describe('the CLI’s advice after a resolve', () => {
 });
 
 describe('the commands that the CLI suggests for a debt', () => {
-  const stuck = factsOf(withRefund({ state: 'stuck' })).refunds[0]!;
+  const { order, refunds } = factsOf(withRefund({ state: 'stuck' }));
+  const stuck = refunds[0]!;
   const hintsFor = (fields: object): string[] =>
-    refundHints({ ...stuck, debt: { ...stuck.debt, ...fields } } as RefundDocument);
+    refundHints({ ...stuck, debt: { ...stuck.debt, ...fields } } as RefundDocument, order);
 
   it('are none without an action that this release knows, although its step is stuck', () => {
     assert.deepEqual(hintsFor({ actions: ['forgive'] }), []);
@@ -177,9 +178,9 @@ describe('the commands that the CLI suggests for a debt', () => {
 
 describe('the CLI’s words for an authorization', () => {
   for (const [capture, outcome, verb] of [
-    ['pending', undefined, 'Release hold'],
-    ['unknown', 'voided', 'Release hold'],
-    ['unknown', undefined, 'Release hold or refund'],
+    ['pending', undefined, 'Release authorization'],
+    ['unknown', 'voided', 'Release authorization'],
+    ['unknown', undefined, 'Release authorization or refund'],
     ['unknown', 'refunded', 'Refund'],
   ] as const) {
     it(`are "${verb}" if the capture is ${capture} and the outcome is ${outcome}`, () => {

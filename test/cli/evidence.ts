@@ -64,6 +64,7 @@ export function evidenceOf(outcome: SagaOutcome): Evidence {
       attention: [],
       payment: null,
       returnable: [],
+      rejectedReturns: [],
       ...accountOf({ order, refunds: [], record: null }, ({ id }) => id),
       status: outcome.status,
       decision: isConfirmed ? 'keep' : 'undo',

@@ -1,27 +1,42 @@
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import type { Locator, Route } from 'playwright-core';
-import type { OrderDocument, RefundDocument } from '../../src/orders/documents.ts';
 import { heal } from '../support/heal.ts';
 import { shortTimeoutStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
+import { REJECTED, useDesk } from './desk.ts';
 import { checkPage, fillInAll, sees, takeScreenshot } from './page.ts';
 import { useTab } from './tab.ts';
 
-const REJECTED = { fault: 'error-before', status: 400 };
 const OUTAGE = { fault: 'error-before', status: 503 };
-const SOLD_OUT = { items: [{ sku: 'SOLD-OUT', quantity: 1 }] };
 const IN_ADDITION = 'owed this refund in addition to';
 const OTHER_MONEY = 'This refund is other money';
 
 describe('an order’s account in the console', () => {
   const tab = useTab({}, shortTimeoutStack);
-  let orderId: string;
-
-  // A wait must fail before its test does, to say what it has missed.
-  beforeEach(function () {
-    tab.page.setDefaultTimeout(this.timeout() / 4);
-  });
+  const desk = useDesk(tab);
+  const {
+    place,
+    placeStuck,
+    failCalls,
+    refund,
+    stuckRefunds,
+    heldRefund,
+    asOperator,
+    operate,
+    atProvider,
+    fillIn,
+    confirm,
+    read,
+    refunds,
+    paid,
+    open,
+    dialog,
+    debts,
+    entries,
+    rows,
+    buttons,
+    missingAnswer,
+  } = desk;
 
   describe('a stuck refund', () => {
     it('is withdrawn if it was requested twice in an outage, and then blocks no erasure', async () => {
@@ -34,7 +49,7 @@ describe('an order’s account in the console', () => {
       await checkPage(tab.page, 'withdraw');
       await confirm('Withdraw $10.00', 'requested twice');
 
-      await sees(result(), 'The $10.00 is withdrawn');
+      await sees(debts(), 'an operator has withdrawn it', 'Check the provider');
       await sees(entries(), 'Operator withdrew: Refund of $10.00', 'Ada', 'requested twice');
       await heal(tab.stack);
       await operate(`refunds/${first}/retry`);
@@ -56,8 +71,8 @@ describe('an order’s account in the console', () => {
       assert.doesNotMatch(await dialog().innerText(), /Check the provider/);
       await confirm('Withdraw $10.00');
 
-      await sees(debts(), 'an operator has withdrawn it');
-      await sees(lifts(), 'Ada (token ops) has lifted the hold of Ben');
+      await sees(entries(), 'Operator lifted the hold', 'Ada');
+      await debts().waitFor({ state: 'detached' });
     });
 
     for (const state of ['stuck', 'held']) {
@@ -77,8 +92,8 @@ describe('an order’s account in the console', () => {
         await tab.page.getByLabel(OTHER_MONEY).check();
         await tab.button('Refund $10.00').click();
 
-        await sees(result(), 'The refund of $10.00 succeeded');
-        const check = `Check first whether the later refund ${(await refunds())[1]!.refundId}`;
+        await sees(entries(), 'Refund of $10.00 succeeded');
+        const check = `Check first whether the later refund of $10.00 (${(await refunds())[1]!.refundId}, `;
         await sees(debts(), check);
         await debts().getByRole('button', { name: /retry/i }).click();
         await sees(dialog(), 'Retry: Refund of $10.00', check);
@@ -90,18 +105,18 @@ describe('an order’s account in the console', () => {
       await stuckRefunds([1000, 500]);
       const id = await atProvider('refunds', { amount: 700 });
       await open();
-      await sees(debts(), 'Refund of $10.00', `$7.00 (${id})`);
+      await sees(debts(), 'Refund of $10.00', `$7.00 (${id}, `);
       await checkPage(tab.page, 'stopped');
 
       await debts().first().getByRole('button', { name: 'Pay outside' }).click();
-      await sees(dialog(), '$3.00 is left to pay', `count as this money: $7.00 (${id})`);
+      await sees(dialog(), '$3.00 is left to pay', `count as this money: $7.00 (${id}, `);
       await checkPage(tab.page, 'pay-outside');
       await confirm('Take on $3.00');
-      await sees(result(), 'Pay $3.00 now, outside the provider');
+      await sees(debts(), 'Pay $3.00 now, outside the provider');
       await debts().nth(1).getByRole('button', { name: 'Pay outside' }).click();
       await confirm('Take on $5.00');
 
-      await sees(result(), 'Pay $5.00 now, outside the provider');
+      await sees(debts(), 'Pay $5.00 now, outside the provider');
       await until(async () => (await read()).attention.length === 0);
       assert.equal((await read()).amountRefunded, 1500);
     });
@@ -129,14 +144,14 @@ describe('an order’s account in the console', () => {
       await open();
 
       await sees(debts(), 'It cannot be sent in addition');
-      assert.deepEqual(await buttons(), ['Resolve', 'Withdraw']);
+      assert.deepEqual(await buttons(), ['Resolve', 'Pay outside', 'Withdraw']);
       await tab.button('Resolve').click();
       await sees(dialog(), 'Nothing is left to pay', '$40.00');
       await tab.page.getByLabel(IN_ADDITION).check();
       await sees(dialog(), '$5.00 is left to pay');
       await confirm('Resolve');
 
-      await sees(result(), 'Pay $5.00 now');
+      await sees(debts(), 'Pay $5.00 now');
     });
 
     for (const [end, fault, text] of [
@@ -150,11 +165,11 @@ describe('an order’s account in the console', () => {
         await open();
         await tab.button('Retry').click();
         await confirm('Retry');
-        await sees(result(), 'The retry was requested');
+        await sees(debts(), 'A retry was requested');
 
         await (fault ? failCalls(fault) : heal(tab.stack));
         // The call may have ended on its own schedule.
-        await tab.stack.send(`/orders/${orderId}/refunds/${refundId}/retry`, asOperator());
+        await tab.stack.send(`/orders/${desk.orderId}/refunds/${refundId}/retry`, asOperator());
 
         await sees(tab.main(), text);
         assert.doesNotMatch(await tab.main().innerText(), /retry was requested/);
@@ -192,22 +207,22 @@ describe('an order’s account in the console', () => {
       await atProvider('dispute', { amount: 4500 });
       await atProvider('refund-result', { status: 'failed' });
 
-      await sees(debts(), 'Refund of $10.00', "Pay nothing: the customer's bank");
-      assert.deepEqual(await buttons(), []);
+      await sees(tab.main(), 'Dispute of $45.00');
+      await debts().waitFor({ state: 'detached' });
       assert.doesNotMatch(await tab.main().innerText(), /new refund/);
     });
 
     it('has its operator in the list of cases', async () => {
       await place();
       await heldRefund(1000, 'Ben');
-      const ofRefund = orderId;
+      const ofRefund = desk.orderId;
       await placeStuck();
       await operate('undo/resolve', { step: 'payment', who: 'Cy' });
 
       await open('attention');
 
       await sees(rows(), ofRefund.slice(-8), 'Refund of $10.00, held by Ben (token ops)');
-      await sees(rows(), orderId.slice(-8), 'Refund of $45.00, held by Cy (token ops)');
+      await sees(rows(), desk.orderId.slice(-8), 'Refund of $45.00, held by Cy (token ops)');
       await checkPage(tab.page, 'cases');
     });
 
@@ -217,7 +232,7 @@ describe('an order’s account in the console', () => {
         await open();
         await tab.button('Resolve').click();
         await confirm('Resolve', 'in the dashboard');
-        await sees(result(), 'Pay $45.00 now');
+        await sees(debts(), 'Pay $45.00 now');
         await tab.button('Pay outside').click();
 
         await heal(tab.stack);
@@ -233,7 +248,6 @@ describe('an order’s account in the console', () => {
         assert.deepEqual(await dialog().getByRole('button').allInnerTexts(), ['Close']);
         await tab.button('Close').click();
         await sees(tab.page.locator('.money'), 'Refunded $45.00');
-        await sees(lifts(), lifted, 'Ada must not pay');
         assert.doesNotMatch(await tab.main().innerText(), /Pay \$45.00 now/);
         await sees(entries().filter({ has: time() }), 'placed a hold', 'Ada', 'in the dashboard');
         await sees(entries().filter({ has: time() }), 'lifted the hold', 'Ben', 'fixed');
@@ -245,7 +259,7 @@ describe('an order’s account in the console', () => {
         await open();
         await tab.button('Resolve').click();
         await confirm('Resolve');
-        await sees(result(), 'Pay $45.00 now');
+        await sees(debts(), 'Pay $45.00 now');
 
         const outside = { paidOutside: true, amount: 4500, liftHold: true };
         await operate(`${path}/resolve`, { ...stepOf(call), ...outside, who: 'Ben' });
@@ -312,7 +326,7 @@ describe('an order’s account in the console', () => {
       await sees(entries(), 'Refund of $6.00 requested', `Replaces${failedId}`);
       await tab.button('Pay outside').click();
       await confirm('Take on $4.00');
-      await sees(debts(), 'Ada took on $4.00');
+      await sees(debts(), 'You took on $4.00');
     });
 
     it('makes the Refund dialog ask, and keeps the answer with a request that got no response', async () => {
@@ -337,7 +351,7 @@ describe('an order’s account in the console', () => {
       await tab.button('Refund').click();
       await tab.button('Send again').click();
 
-      await sees(debts(), "Pay nothing: the order's other refunds cover it");
+      await debts().waitFor({ state: 'detached' });
       assert.equal((await refunds())[1]?.replaces, failedId);
     });
 
@@ -358,28 +372,29 @@ describe('an order’s account in the console', () => {
 
     it('stays owed after other money, until an operator decides about each later refund', async () => {
       await open();
-      await tab.button('Refund').click();
-      await tab.page.getByLabel('Amount').fill('15');
-      await tab.page.getByLabel('No, it is other money').check();
-      await tab.button('Refund $15.00').click();
-      await sees(result(), 'The refund of $15.00 succeeded');
-      const returnId = (await refunds())[1]!.refundId;
+      const returnId = await refund({ amount: 1500 });
       const id = await atProvider('refunds', { amount: 400 });
-      await sees(debts(), `Decide whether ${returnId}, ${id} paid the $10.00`);
-      assert.deepEqual(await buttons(), ['Replace', 'Decide', 'Withdraw']);
+      await sees(debts(), 'did not get $10.00', `$15.00 (${returnId}, `, `$4.00 (${id}, `);
+      assert.deepEqual(await buttons(), ['Decide', 'Withdraw']);
       await checkPage(tab.page, 'to-decide');
 
       await tab.button('Decide').click();
       assert.equal(await dialog().getByRole('radio', { checked: true }).count(), 0);
-      await question(`$15.00 (${returnId})`).getByLabel('It is other money').check();
+      await question(`$15.00 (${returnId}`).getByLabel('It is other money').check();
       await fillIn('Decide');
       await missingAnswer().waitFor();
-      await question(`$4.00 (${id})`).getByLabel('It paid the failed refund').check();
+      await question(`$4.00 (${id}`).getByLabel('It paid the failed refund').check();
       await checkPage(tab.page, 'decide');
       await confirm('Decide', 'asked the customer');
 
       await sees(debts(), 'Replace it with a new refund of $6.00');
-      await sees(entries(), 'Operator decided', 'asked the customer', `$4.00 of ${id}`, returnId);
+      await sees(
+        entries(),
+        'Operator decided',
+        'asked the customer',
+        `$4.00 of $4.00 (${id})`,
+        returnId,
+      );
     });
 
     it('stops being owed once it is withdrawn', async () => {
@@ -387,8 +402,8 @@ describe('an order’s account in the console', () => {
       await tab.button('Withdraw').click();
       await confirm('Withdraw $10.00');
 
-      await sees(debts(), 'an operator has withdrawn it');
       await sees(tab.page.locator('h1 .badge'), 'Paid');
+      assert.equal(await debts().count(), 0);
     });
 
     const question = (name: string): Locator => dialog().getByRole('group', { name });
@@ -408,7 +423,7 @@ describe('an order’s account in the console', () => {
     await fillInAll(tab.page);
     await tab.button('Refund $45.00').click();
 
-    await sees(result(), 'The refund of $45.00 succeeded');
+    await sees(entries(), 'Refund of $45.00 succeeded');
   });
 
   it('tells only the operator of a bank transfer to pay, and everyone else who took it on', async () => {
@@ -416,9 +431,13 @@ describe('an order’s account in the console', () => {
     await open();
     await tab.button('Pay outside').click();
     await confirm('Take on $45.00');
-    await sees(result(), 'Pay $45.00 now, outside the provider');
+    await sees(debts(), 'Pay $45.00 now, outside the provider');
     await takeScreenshot(tab.page, 'taken-on');
 
+    await tab.page.reload();
+    await sees(debts(), 'Pay $45.00 now, outside the provider');
+
+    await tab.page.evaluate('sessionStorage.clear()');
     await tab.page.reload();
 
     await sees(debts().filter({ hasText: /Ada took on \$45.00 on \d+ \w+ \d{4}/ }), 'Nobody else');
@@ -451,7 +470,7 @@ describe('an order’s account in the console', () => {
 
     it('offers no return in place of a refund if it does not say what is refundable', async () => {
       await place();
-      await tab.page.route(`**/orders/${orderId}`, async (route) => {
+      await tab.page.route(`**/orders/${desk.orderId}`, async (route) => {
         const json = { ...((await (await route.fetch()).json()) as object), refundable: undefined };
         await route.fulfill({ json });
       });
@@ -485,7 +504,7 @@ describe('an order’s account in the console', () => {
       await open();
       await tab.button('Pay outside').click();
       await confirm('Take on $15.00');
-      await sees(result(), 'Pay $15.00 now');
+      await sees(debts(), 'Pay $15.00 now');
 
       await atProvider('refunds', { amount: 1500 });
 
@@ -493,8 +512,7 @@ describe('an order’s account in the console', () => {
       assert.doesNotMatch(await tab.main().innerText(), /Pay \$/);
       await takeScreenshot(tab.page, 'overpaid');
       await open('attention');
-      await sees(tab.main(), 'may have paid a customer twice');
-      await sees(rows(), orderId.slice(-8), 'May be paid twice');
+      await sees(rows(), desk.orderId.slice(-8), 'May be paid twice');
       await open();
       await tab.button('Acknowledge').click();
       await sees(dialog(), '$15.00 too much', 'changes no amount');
@@ -503,6 +521,7 @@ describe('an order’s account in the console', () => {
 
       await sees(entries(), 'Operator acknowledged', 'Ada', 'the transfer was stopped', '$15.00');
       assert.equal(await tab.button('Acknowledge').count(), 0);
+      assert.doesNotMatch(await tab.main().innerText(), /Pay \$/);
     });
 
     it('shows if someone refunds in the dashboard while a call is in flight', async () => {
@@ -514,7 +533,7 @@ describe('an order’s account in the console', () => {
       await until(async () => (await paid()).length === 2);
       await open();
 
-      await sees(tab.page.locator('.stuck'), '$10.00 too much', `Someone refunded ${id}`);
+      await sees(tab.page.locator('.stuck'), '$10.00 too much', `Someone refunded $10.00 (${id}, `);
     });
 
     it('shows if a timed-out call takes effect after a payment outside', async () => {
@@ -530,98 +549,4 @@ describe('an order’s account in the console', () => {
       await sees(tab.page.locator('.stuck'), '$10.00 too much', `The call of ${refundId}`);
     });
   });
-
-  async function place(fields: object = {}, status = 'confirmed'): Promise<void> {
-    const order = { userId: randomUUID(), amount: 4500, currency: 'USD', ...fields };
-    const { json } = await tab.stack.post(order, { headers: { prefer: 'respond-async' } });
-    orderId = String(json['orderId']);
-    await until(async () => (await read()).status === status);
-  }
-
-  async function placeStuck(): Promise<void> {
-    await tab.stack.payment.faults([{ operation: 'refund', ...REJECTED }]);
-    await place(SOLD_OUT, 'needs_attention');
-  }
-
-  const failCalls = (fault: object) =>
-    tab.stack.payment.faults([{ operation: 'refund', orderId, ...fault }]);
-
-  /** @returns the refund's ID, here and below. */
-  async function refund(body: object, prefer = 'wait=30'): Promise<string> {
-    const headers = { 'idempotency-key': randomUUID(), prefer };
-    const { json, status, text } = await tab.stack.send(`/orders/${orderId}/refunds`, {
-      body,
-      headers,
-    });
-    assert.ok(status < 300, text);
-    return String(json['refundId']);
-  }
-
-  async function stuckRefunds(
-    amounts: readonly number[],
-    fault: object = REJECTED,
-  ): Promise<string[]> {
-    await failCalls(fault);
-    const ids: string[] = [];
-    for (const amount of amounts) ids.push(await refund({ amount }, 'respond-async'));
-    await until(async () => (await refunds()).every(({ needsAttention }) => needsAttention));
-    return ids;
-  }
-
-  async function heldRefund(amount: number, who = 'Ada'): Promise<string> {
-    const refundId = (await stuckRefunds([amount])).join();
-    await operate(`refunds/${refundId}/resolve`, { who });
-    return refundId;
-  }
-
-  const asOperator = (fields: object = {}) => ({
-    token: 'ops-token',
-    body: { who: 'Ada', why: 'agreed with the customer', ...fields },
-  });
-
-  async function operate(path: string, fields: object = {}): Promise<void> {
-    const { status, text } = await tab.stack.send(`/orders/${orderId}/${path}`, asOperator(fields));
-    assert.equal(status, 202, text);
-  }
-
-  /** @returns the ID of the provider's newest refund. */
-  async function atProvider(what: string, body: object): Promise<string> {
-    const { providerRefunds } = (await tab.stack.payment.json(`/demo/orders/${orderId}/${what}`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(body),
-    })) as { providerRefunds: { id: string }[] };
-    return providerRefunds.at(-1)!.id;
-  }
-
-  /** Sends the open dialog as Ada. */
-  async function fillIn(button: string, why = 'agreed by phone'): Promise<void> {
-    await dialog().getByLabel('Reason').fill(why);
-    await dialog().getByLabel('Your name').fill('Ada');
-    await dialog().getByRole('button', { name: button, exact: true }).click();
-  }
-
-  async function confirm(button: string, why?: string): Promise<void> {
-    await fillIn(button, why);
-    await dialog().waitFor({ state: 'detached' });
-  }
-
-  const read = async () => (await tab.stack.get(`/orders/${orderId}`)).json as OrderDocument;
-  const refunds = async () =>
-    (await tab.stack.get(`/orders/${orderId}/refunds`)).json['refunds'] as RefundDocument[];
-  const paid = async () =>
-    (await tab.stack.payment.ledger(orderId))
-      .filter(({ kind }) => kind === 'refund')
-      .map(({ amount }) => amount);
-
-  const open = (fragment = orderId) => tab.page.goto(`${tab.url}/#${fragment}`);
-  const dialog = (): Locator => tab.page.getByRole('dialog');
-  const result = (): Locator => tab.page.locator('article > .notice');
-  const debts = (): Locator => tab.page.locator('.debt');
-  const lifts = (): Locator => tab.page.locator('.lift');
-  const entries = (): Locator => tab.page.locator('.timeline li');
-  const rows = (): Locator => tab.page.locator('.list tbody tr');
-  const buttons = (): Promise<string[]> => debts().getByRole('button').allInnerTexts();
-  /** The browser stops a form, and moves to the first field that lacks a value. */
-  const missingAnswer = (): Locator => dialog().locator('input:focus:invalid');
 });

@@ -203,7 +203,6 @@ describe('support console', function () {
     await press('Return items');
     await press('Return 3 items');
 
-    await sees(page.getByRole('status'), 'The return');
     await sees(units, 'MUG33');
     assert.equal(await button('Return items').count(), 0);
     assert.doesNotMatch(await main().innerText(), /€0\.00/);
@@ -254,7 +253,6 @@ describe('support console', function () {
     await press('Refund');
     await press('Send again');
 
-    await sees(page.getByRole('status'), 'The refund of $10.00 succeeded');
     await moneyIs('Charged $45.00, refunded $10.00');
     assert.deepEqual([keys.length, new Set(keys).size], [3, 1]);
     assert.equal((await refundsOf(orderId)).length, 1);
@@ -281,7 +279,7 @@ describe('support console', function () {
     await press('Refund $45.00');
 
     await sees(entries(), 'Refund of $45.00 failed', 'Failure code');
-    await sees(page.getByRole('status'), 'The refund of $45.00 has failed');
+    await sees(page.locator('.debt'), 'Refund of $45.00 did not reach the customer');
     await press('Replace');
     await page.getByLabel('Amount').fill('5');
     await press('Refund $5.00');

@@ -64,7 +64,7 @@ describe('the dialogs of the support console', function () {
       assert.equal(await page.getByLabel(CHECKED).isChecked(), false);
       await page.getByLabel(CHECKED).check();
       await confirm('Refund $15.00');
-      await sees(notice(), 'The refund of $15.00');
+      await sees(statement(), 'refunded $35.00');
       assert.equal((await refunds()).length, 3);
     });
 
@@ -94,8 +94,8 @@ describe('the dialogs of the support console', function () {
         dialog(),
         'has changed',
         '$12.00 in all',
-        'at the provider: $2.00',
-        'in addition to',
+        'refunded $2.00 so far',
+        'in addition to $2.00',
       );
       assert.doesNotMatch(await dialog().innerText(), /cannot take effect twice/);
       assert.equal(await page.getByLabel('Reason').inputValue(), 'the provider is back');
@@ -150,7 +150,7 @@ describe('the dialogs of the support console', function () {
       await fillInAll(page);
       await confirm('Refund $15.00');
 
-      await sees(notice(), 'The refund of $15.00 succeeded');
+      await sees(statement(), 'refunded $15.00');
       assert.deepEqual(
         (await refunds()).map(({ status }) => status),
         ['failed', 'succeeded'],
@@ -210,12 +210,13 @@ describe('the dialogs of the support console', function () {
     await openDialog('Refund');
     await fillInAll(page);
     await confirm('Refund $45.00');
-    await sees(notice(), 'The refund of $45.00 succeeded');
+    await sees(statement(), 'Refunded $45.00');
 
     await rehearse('refund-result', { status: 'failed' });
     await poll();
 
-    await sees(notice(), 'The refund of $45.00 has failed');
+    await sees(page.locator('.debt'), 'Refund of $45.00 did not reach the customer');
+    assert.doesNotMatch(await statement().innerText(), /refunded/i);
   });
 
   describe('when the API rejects the action', () => {
@@ -334,7 +335,9 @@ describe('the dialogs of the support console', function () {
     await page.getByLabel('Reason').fill('released in the dashboard');
     await confirm('Resolve');
 
-    await sees(notice(), 'Pay nothing');
+    await until(async () => (await read()).status === 'cancelled');
+    await page.locator('.debt.stuck').waitFor({ state: 'detached' });
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /Pay \$/);
   });
 
   describe('before an erasure', () => {
@@ -369,7 +372,7 @@ describe('the dialogs of the support console', function () {
       await sees(firstParagraph(), 'may still be owed money');
     });
 
-    it('asks again if a refund fails while the dialog is open', async () => {
+    it('erases nothing if a refund fails while the dialog is open', async () => {
       await place();
       await refund({ amount: 3000 });
       await openErase();
@@ -379,7 +382,7 @@ describe('the dialogs of the support console', function () {
 
       await confirm('Erase');
 
-      await sees(dialog(), 'has changed', 'may still be owed money', '$30.00');
+      await sees(dialog(), 'cannot be erased yet', 'needs an operator');
       assert.equal((await read()).redactedAt, undefined);
     });
 
@@ -437,7 +440,7 @@ describe('the dialogs of the support console', function () {
 
   const open = () => page.goto(`http://127.0.0.1:${stack.env['PORT']!}/#${orderId}`);
   const dialog = (): Locator => page.getByRole('dialog');
-  const notice = (): Locator => page.locator('article > .notice');
+  const statement = (): Locator => page.locator('.money');
   const press = (name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).click();
   const confirm = (name: string): Promise<void> =>

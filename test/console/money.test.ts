@@ -46,7 +46,7 @@ describe('what the console says about money', () => {
       }),
     );
 
-    await hasLabel('Refund failed');
+    await hasLabel('Needs an operator');
 
     await sees(main(), `Refund of $15.00 ${NOT_REACHED}`, 'a new refund of $15.00');
     assert.deepEqual(await page.locator('.debt button').allInnerTexts(), ['Replace']);
@@ -59,7 +59,7 @@ describe('what the console says about money', () => {
     await failRefund();
     await refund({ amount: 2_000, replaces });
 
-    await hasLabel('Refund failed');
+    await hasLabel('Needs an operator');
     await sees(main(), `Refund of $30.00 ${NOT_REACHED}`, 'a new refund of $10.00');
 
     await refund({ amount: 1_000, replaces });

@@ -90,7 +90,7 @@ describe('the console of a shop with a review', function () {
     await page.getByRole('dialog').getByLabel('Reason').fill('closed card');
     await page.keyboard.press('Enter');
 
-    await sees(page.getByRole('status'), 'Pay $45.00 now, outside the provider');
+    await sees(page.locator('.debt'), 'Pay $45.00 now, outside the provider');
     await sees(page.locator('.instruction'), 'ops took on $45.00');
     await sees(page.locator('h1 .badge'), 'Refund left to an operator');
     const instruction = await page.locator('.instruction strong').innerText();

@@ -113,7 +113,7 @@ describe('a slip in the console', () => {
       await checkPage(tab.page, 'refund-without-amount');
       await tab.page.keyboard.type('15');
       await tab.page.keyboard.press('Enter');
-      await sees(result(), 'The refund of $15.00');
+      await sees(entries(), 'Refund of $15.00 requested');
       assert.deepEqual(sent, [{ amount: 1500, restock: true, ...units(1) }]);
     });
 
@@ -157,7 +157,7 @@ describe('a slip in the console', () => {
       assert.deepEqual(sent, []);
       await tab.page.keyboard.press('Shift+Tab');
       await tab.page.keyboard.press('Enter');
-      await sees(result(), 'The refund of $45.00');
+      await sees(entries(), 'Refund of $45.00 requested');
       assert.deepEqual(sent, [{ amount: 4500, restock: false }]);
     });
 
@@ -189,7 +189,7 @@ describe('a slip in the console', () => {
 
       await tab.button('Refund $5.00').click();
 
-      await sees(result(), 'The refund of $5.00');
+      await sees(entries(), 'Refund of $5.00 requested');
       assert.deepEqual((await read()).returnable, units(1).items);
     });
   });
@@ -313,5 +313,5 @@ describe('a slip in the console', () => {
   const open = () => tab.page.goto(`${tab.url}/#${orderId}`);
   const dialog = (): Locator => tab.page.getByRole('dialog');
   const amount = (): Locator => tab.page.getByLabel('Amount');
-  const result = (): Locator => tab.page.locator('article > .notice');
+  const entries = (): Locator => tab.page.locator('.timeline li');
 });

@@ -28,10 +28,6 @@ const CASES: Readonly<Record<string, readonly object[]>> = {
     { amountRefunded: 4500, amountByOperator: 4500 },
     { status: 'cancelled', steps: NO_STOCK, debts: [{ next: { do: 'taken-on' } }] },
   ],
-  'Refund failed': [
-    { failedRefunds: [{ amountOwed: 1 }] },
-    { failedRefunds: [{ amountOwed: 1 }], amountRefunded: 1500 },
-  ],
   'Refund may be owed': [
     { hasUnpaidResolve: true, amountRefunded: 4500 },
     { hasUnpaidResolve: true, status: 'cancelled', steps: NO_STOCK },

@@ -73,7 +73,6 @@ describe('the support console in a browser that translates it', () => {
     await sees(page.locator('h1 font'), 'Partly refunded');
     await sees(page.locator('.money font'), 'Charged $30.00, refunded $10.00');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    await sees(page.getByRole('status'), 'The refund of $10.00');
     await button('Refund').click();
     await button('Close').click();
     await assertCurrent();

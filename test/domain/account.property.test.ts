@@ -66,7 +66,8 @@ function finish(shop: Shop): void {
   for (let round = 0; round < 100; round += 1) {
     for (const [index, { status }] of story.read().view.providerRefunds.entries())
       if (status === 'pending') story.refundEnds('succeeded', index + 1);
-    const debt = story.account.debts.find(({ state }) => state !== 'closed');
+    const open = story.account.debts.filter(({ state }) => state !== 'closed');
+    const debt = open.find(({ next }) => next.do !== 'wait' || next.because !== 'hold') ?? open[0];
     if (debt === undefined) return;
     if (debt.state === 'open') shop.send(nthOf(debt.refundId!));
     else follow(shop, debt, { flip: false, status: 'succeeded' });

@@ -185,7 +185,7 @@ describe('what needs an operator', () => {
     const old = { updated_at: ago(9e6) };
     const orderId = await order(old);
     await refund(orderId, { ...old, status: 'confirmed' });
-    await refund(orderId, { ...old, status: 'cancelled' });
+    await refund(orderId, { ...old, status: 'cancelled', amount_minor: 0 });
     await assertAttention(orderId, []);
 
     await database.pool.query('delete from orders');

@@ -16,6 +16,7 @@ import { createPaymentUpdates } from '../../src/money/mirror/payment-updates.ts'
 import type { PaymentUpdateDependencies } from '../../src/money/mirror/payment-updates.ts';
 import { refundDocuments } from '../../src/orders/refund-documents.ts';
 import { createHeldCallStore } from '../../src/orders/store/held-calls.ts';
+import { checkAccounts } from '../../src/orders/store/account-checks.ts';
 import { createOrderPeriods } from '../../src/orders/store/order-periods.ts';
 import { createOrderReader } from '../../src/orders/store/orders.ts';
 import { createRefundStore } from '../../src/orders/store/refunds.ts';
@@ -85,6 +86,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
 
   /** It also checks that the SQL of lists and metrics agrees about `money-kept`. */
   async function read(id: string) {
+    await checkAccounts(database.pool, LIMITS);
     const { order: row } = await stateOf(id);
     const document = documentOfRow(UI, row);
     const rows = await createRefundStore(database.pool).ofOrder('demo', id);
@@ -329,7 +331,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
       const { decision, steps } = refundIn(end, status);
       await update(
         'order_refunds',
-        'status = $1, decision = $2, steps = $3',
+        'status = $1, decision = $2, steps = $3, updated_at = now()',
         status,
         decision,
         JSON.stringify(steps),
@@ -373,7 +375,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
     const reject = (status = 'cancelled') =>
       update(
         'order_refunds',
-        `status = $1, decision = 'undo', steps = $2`,
+        `status = $1, decision = 'undo', steps = $2, updated_at = now()`,
         status,
         JSON.stringify(refundIn('refused').steps),
       );

@@ -68,6 +68,29 @@ async function withdrawCall(context: RouteContext, request: CallRequest): Promis
     throw refused(order, 'Its call is in flight. Try again in a few seconds.');
 }
 
+/**
+ * Says in advance that a new refund pays none of these failed ones, so that it raises no question about them.
+ *
+ * @throws Problem unless each ID is that of a failed refund.
+ */
+export function decisionsOfRefund(
+  order: OrderRow,
+  refundId: string,
+  failedIds: readonly string[],
+  by: Pick<NewMoneyAction, 'who' | 'operator' | 'why'>,
+): NewMoneyAction[] {
+  const index = failedIds.findIndex(
+    (id) => !order.failedRefunds.some((one) => one.refundId === id),
+  );
+  if (index >= 0) throw invalid(`body/inAdditionTo/${index} is not a failed refund of this order.`);
+  // A request whose workflow did not start has kept its decisions.
+  const isDecided = (id: string): boolean =>
+    order.moneyActions.some((one) => one.refundId === id && one.inAdditionTo?.includes(refundId));
+  return [...new Set(failedIds)]
+    .filter((id) => debtIn(order, id)?.state === 'failed' && !isDecided(id))
+    .map((id) => ({ action: 'decide', refundId: id, ...by, inAdditionTo: [refundId] }));
+}
+
 export interface Answers {
   readonly paidBy: readonly string[];
   readonly inAdditionTo: readonly string[];

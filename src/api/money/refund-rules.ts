@@ -100,6 +100,10 @@ function whyNotReplaceable(
   if (debt.state === 'closed') return refused(`owes nothing. ${instructionOf(debt, currency)}`);
   if (debt.state !== 'failed')
     return refused('has not failed, and its call may still pay. Retry it, or withdraw it first.');
+  if (debt.actions.includes('decide'))
+    return refused(
+      `may be paid already, and waits for an operator. ${instructionOf(debt, currency)}`,
+    );
   return amountMinor > debt.left
     ? refused(`still owes ${debt.left}, which is less than the amount ${amountMinor}.`)
     : undefined;

@@ -2,11 +2,12 @@ import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
+import { wasNull } from '../hooks/clean-requests.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { decisionOf, withdrawRefund } from '../money/refund-decisions.ts';
 import { refundRequest } from '../money/refund-resolves.ts';
 import { API_PROBLEMS, invalid } from '../problems.ts';
-import { closed, OrderParams } from '../schemas/common.ts';
+import { closed, optional, OrderParams } from '../schemas/common.ts';
 import { OrderResponse, RefundResponse } from '../schemas/documents.ts';
 import {
   operatorAction,
@@ -15,6 +16,7 @@ import {
   resolverOf,
   RETRY_FIELDS,
 } from '../schemas/operator-actions.ts';
+import { refundId as refundIdField } from '../schemas/refund.ts';
 import type { RouteContext } from './context.ts';
 import { readRefund, RefundParams } from './refund-reads.ts';
 
@@ -34,12 +36,19 @@ const DecideBody = Type.Object(
   { ...closed, examples: [{ who: 'grace', why: 'that was a return', inAdditionTo: ['re_3Nx'] }] },
 );
 
-const AcknowledgeBody = Type.Object(OperatorBody.properties, {
-  ...closed,
-  examples: [{ who: 'grace', why: 'the customer has paid it back' }],
-});
+const AcknowledgeBody = Type.Object(
+  {
+    ...OperatorBody.properties,
+    refundId: optional(
+      refundIdField(
+        'A refund in `rejectedReturns` whose units are not to be restocked. They go back to the order, and may ship.',
+      ),
+    ),
+  },
+  { ...closed, examples: [{ who: 'grace', why: 'the customer has paid it back' }] },
+);
 
-/** Lets an operator withdraw a refund, decide about a failed one, and acknowledge `overpaid`. None of that moves money. */
+/** Lets an operator withdraw a refund, decide about a failed one, and acknowledge an attention. None of that moves money. */
 export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): void {
   const { authentication, readOrder, payments, decisions, documents } = context;
 
@@ -49,7 +58,7 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
       operationId: 'withdrawRefund',
       summary: 'Withdraw a stuck or failed refund that is not owed',
       description:
-        'A stuck refund is held until no call is in flight and a read shows that the provider does not have it. It then fails with the `failureCode` `withdrawn`, restocks nothing, and frees its amount and units. If its call has paid, it succeeds instead. A failed refund only stops being owed. You cannot reverse a withdrawal.',
+        'A stuck refund is held until no call is in flight and a read shows that the provider does not have it. It then fails with the `failureCode` `withdrawn`, restocks nothing, and frees its amount and units. If its call has paid, it succeeds instead. A failed refund stops being owed, and its units in `rejectedReturns` go back to the order. You cannot reverse a withdrawal.',
       params: RefundParams,
       body: WithdrawBody,
       response: {
@@ -104,9 +113,9 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
     '/orders/:orderId/acknowledge',
     operatorAction({
       operationId: 'acknowledgeOrder',
-      summary: 'Clear the attention overpaid',
+      summary: 'Clear the attention overpaid or restock-due',
       description:
-        'It clears the present causes, and changes no amount. A new cause raises it again.',
+        'Without `refundId`, it clears the present causes of `overpaid`, and a new cause raises that again. It changes no amount and no stock.',
       params: OrderParams,
       body: AcknowledgeBody,
       response: { 200: jsonResponse('The order.', OrderResponse) },
@@ -115,8 +124,14 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
     async (request) => {
       const order = await readOrder(request, request.params.orderId);
       const by = resolverOf(authentication.operatorOf(request), request.body);
-      await decisions.record(order, ({ id: orderId, overpaid: causes }) => {
-        if (causes.length > 0) return { action: 'acknowledge', ...by, causes };
+      // A lookup that has found no refund must not clear an overpayment.
+      if (wasNull(request, 'refundId')) throw invalid('body/refundId must not be null.');
+      await decisions.record(order, ({ id: orderId, overpaid: causes, rejectedReturns }) => {
+        const { refundId } = request.body;
+        if (refundId === undefined && causes.length > 0)
+          return { action: 'acknowledge', ...by, causes };
+        if (refundId && rejectedReturns.some((one) => one.refundId === refundId))
+          return { action: 'acknowledge', refundId, ...by };
         throw new Problem(API_PROBLEMS['order-not-overpaid'], { fields: { orderId } });
       });
       return documentOfRow(documents, await readOrder(request, order.id));

@@ -3,6 +3,9 @@ import { Type } from 'typebox';
 import type { Static } from 'typebox';
 import type { RefundDocument } from '../../orders/documents.ts';
 import { documentOfRefund, refundDocuments } from '../../orders/refund-documents.ts';
+import { debtIn } from '../../orders/store/order-rows.ts';
+import type { OrderRow } from '../../orders/store/order-rows.ts';
+import { MAX_NEEDING_ATTENTION } from '../../orders/store/refunds.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
 import { PROTOCOL_PROBLEMS } from '../../platform/http/protocol-problems.ts';
@@ -99,21 +102,58 @@ export function addRefundReadRoutes(app: HttpApp, context: RouteContext): void {
         tags: ['operators'],
         summary: 'List the refunds that need an operator',
         description:
-          'A tenant sees its own refunds, and an operator sees those that its token reaches.',
+          'First come the stuck ones, which have `needsAttention`, and then the failed ones that still owe money or a restock. A tenant sees its own refunds, and an operator sees those that its token reaches.',
         querystring: NoQuery,
-        response: { 200: jsonResponse('The oldest 100 such refunds.', RefundList) },
+        response: {
+          200: jsonResponse(
+            'At most 100 such refunds. Of each kind, the oldest come first.',
+            RefundList,
+          ),
+        },
       },
     },
     async (request) => {
-      const rows = await refundStore.needingAttention(authentication.reachOf(request));
-      const orders = await context.reader.readMany(rows.map(({ input }) => input.orderId));
-      const byId = new Map(orders.map((order) => [order.id, order]));
-      return {
-        refunds: rows.map((row) => documentOfRefund(documents, row, byId.get(row.input.orderId))),
-      };
+      const tenant = authentication.reachOf(request);
+      const [stuck, owed] = await Promise.all([
+        stuckRefunds(context, tenant),
+        owedRefunds(context, tenant),
+      ]);
+      // A refund can fail late while its restock is stuck.
+      const others = owed.filter(({ needsAttention }) => !needsAttention);
+      return { refunds: [...stuck, ...others].slice(0, MAX_NEEDING_ATTENTION) };
     },
   );
 }
+
+async function stuckRefunds(
+  { refundStore, reader, documents }: RouteContext,
+  tenant: string | undefined,
+): Promise<RefundDocument[]> {
+  const rows = await refundStore.needingAttention(tenant);
+  const orders = await reader.readMany(rows.map(({ input }) => input.orderId));
+  const byId = new Map(orders.map((order) => [order.id, order]));
+  return rows.map((row) => documentOfRefund(documents, row, byId.get(row.input.orderId)));
+}
+
+async function owedRefunds(
+  { refundStore, reader, documents }: RouteContext,
+  tenant: string | undefined,
+): Promise<RefundDocument[]> {
+  const ids = await refundStore.owingOrders(tenant);
+  const [orders, rows] = await Promise.all([reader.readMany(ids), refundStore.ofOrders(ids)]);
+  const rowsByOrder = Map.groupBy(rows, ({ input }) => input.orderId);
+  return orders
+    .flatMap((order) =>
+      refundDocuments(documents, order, rowsByOrder.get(order.id) ?? []).filter(({ refundId }) =>
+        owesAnything(order, refundId),
+      ),
+    )
+    .sort((one, other) => one.createdAt.localeCompare(other.createdAt));
+}
+
+const owesAnything = (order: OrderRow, refundId: string): boolean =>
+  debtIn(order, refundId)?.state === 'failed' ||
+  order.rejectedReturns.some((one) => one.refundId === refundId);
 
 /** Aborts if the client disconnects. */
 function whenClosed({ raw }: FastifyReply): AbortSignal {

@@ -3,6 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Static } from 'typebox';
 import { refundIdOf, refundScopeOf } from '../../orders/bind-refunds.ts';
 import { PlacedRefundSchema } from '../../orders/refund-schemas.ts';
+import { addMoneyAction } from '../../orders/store/money-action-rows.ts';
 import { withoutRefund } from '../../orders/store/order-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.ts';
@@ -13,6 +14,7 @@ import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { component } from '../openapi/components.ts';
 import { REFUND_LOCATION } from '../openapi/headers.ts';
 import { jsonResponse } from '../openapi/responses.ts';
+import { decisionsOfRefund } from '../money/refund-decisions.ts';
 import { refundOf, whyNotRefundable } from '../money/refund-rules.ts';
 import { invalid } from '../problems.ts';
 import { NoQuery, OrderParams } from '../schemas/common.ts';
@@ -87,7 +89,8 @@ async function startRefund(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const { authentication, readOrder, refunds, refundStore, mirror, payments, config } = context;
-  const { reason, who, ...asked } = request.body;
+  const { reason, who, inAdditionTo = [], ...asked } = request.body;
+  const operator = authentication.operatorOf(request);
   requireConsistent(request.body);
   const stored = await readOrder(request, request.params.orderId);
   const { tenant, id: orderId } = stored;
@@ -108,14 +111,7 @@ async function startRefund(
     return await reply.startOnce(refunds, () => refund, {
       tenant,
       scope,
-      columns: {
-        request: {
-          reason,
-          who,
-          replaces: asked.replaces,
-          operator: authentication.operatorOf(request),
-        },
-      },
+      columns: { request: { reason, who, replaces: asked.replaces, operator } },
       whileStuck: { needsAttention: true },
       admit: async (tx) => {
         const locked = await mirror.lockForRefund(tx, order, refundId);
@@ -123,6 +119,13 @@ async function startRefund(
           throw new RemainderChanged();
         const problem = whyNotRefundable(asked, refund, locked, support);
         if (problem !== undefined) throw problem;
+        const by = {
+          who: who ?? operator ?? tenant,
+          ...(operator !== undefined && { operator }),
+          why: reason ?? 'requested as other money',
+        };
+        for (const decision of decisionsOfRefund(locked, refundId, inAdditionTo, by))
+          await addMoneyAction(tx, orderId, decision);
       },
     });
   } catch (error) {
@@ -134,8 +137,11 @@ async function startRefund(
 /** Another refund was added, or failed, between the read of what remains and the lock. Nothing was written. */
 class RemainderChanged extends Error {}
 
-function requireConsistent({ amount, restock, items, replaces }: RefundRequest['body']): void {
+function requireConsistent(body: RefundRequest['body']): void {
+  const { amount, restock, items, replaces, inAdditionTo = [] } = body;
   requireDistinctSkus(items);
+  if (replaces !== undefined && inAdditionTo.length > 0)
+    throw invalid('body/inAdditionTo is not valid with replaces, which already says what it pays.');
   if (amount === 0 && replaces !== undefined)
     throw invalid('body/amount must be >= 1 with replaces.');
   if (restock === true) return;

@@ -88,13 +88,13 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
       '/authorizations',
     );
   return [
-    check('authorize', 'places one hold and charges nothing', async (order) => {
+    check('authorize', 'places one authorization and charges nothing', async (order) => {
       await concurrently(() => authorize(order));
       const { state } = await calls.read(order);
       assert.equal(state, 'authorized', `its state is ${String(state)}`);
       return calls.requireEntries(order, [authorized]);
     }),
-    raceCheck('capture', 'captures a hold once, under any key', async (order) => {
+    raceCheck('capture', 'captures an authorization once, under any key', async (order) => {
       await authorize(order);
       for (const response of await concurrently((index) => calls.capture(order, index % 2))) {
         assertFields(response, 201, { chargeKey: order.key, amount }, '/capture');
@@ -103,14 +103,18 @@ function captureChecks(service: ServiceUnderCheck, calls: Calls): Check[] {
       assertOutcome(await service.compensate(order), 'refunded');
       return calls.requireEntries(order, refunded);
     }),
-    check('capture-void', 'cancels a hold, which then cannot be captured', async (order) => {
-      await authorize(order);
-      assertOutcome(await service.compensate(order), 'voided');
-      assertVoided(await calls.capture(order));
-      assertVoided(await calls.authorize(order));
-      return calls.requireEntries(order, [authorized]);
-    }),
-    check('no-hold', 'declines a capture without a hold', async (order) => {
+    check(
+      'capture-void',
+      'cancels an authorization, which then cannot be captured',
+      async (order) => {
+        await authorize(order);
+        assertOutcome(await service.compensate(order), 'voided');
+        assertVoided(await calls.capture(order));
+        assertVoided(await calls.authorize(order));
+        return calls.requireEntries(order, [authorized]);
+      },
+    ),
+    check('no-hold', 'declines a capture without an authorization', async (order) => {
       assertRejected(await calls.capture(order), 'payment-declined');
       return calls.requireEntries(order, []);
     }),

@@ -12,7 +12,7 @@ const UNREADABLE_DAYS = 7;
 
 const NONE = ok('none needs an operator');
 
-/** Reports the orders and the stuck refunds that need an operator. */
+/** Reports the orders and the refunds that need an operator. */
 export function attentionChecks(
   config: Config,
   { readOrders }: Databases,
@@ -58,10 +58,12 @@ function ofOrders(counts: readonly AttentionCount[]): Result {
 }
 
 function ofRefunds(counts: readonly AttentionCount[]): Result {
-  const count = counts.find(({ attention }) => attention === 'refund-stuck')?.sagas;
-  if (count === undefined) return NONE;
-  return warn(
-    `${count} ${count === 1 ? 'needs' : 'need'} an operator`,
-    'See which, and why: npx order-saga ops list-refunds',
-  );
+  const stuck = counts.find(({ attention }) => attention === 'refund-stuck')?.sagas;
+  const owing = counts.find(({ attention }) => attention === 'refund-owed')?.orders;
+  const found = [
+    stuck && `${stuck} ${stuck === 1 ? 'needs' : 'need'} an operator`,
+    owing && `${owing} ${owing === 1 ? 'order owes' : 'orders owe'} a failed refund`,
+  ].filter(Boolean);
+  if (found.length === 0) return NONE;
+  return warn(found.join(', and '), 'See which, and why: npx order-saga ops list-refunds');
 }

@@ -30,7 +30,7 @@ export async function shopStepChecks(
 
 function ofWait({ stepWaitSeconds, payments }: Config): Check[] {
   if (payments.capture !== 'manual' || stepWaitSeconds <= SHORTEST_AUTHORIZATION_SECONDS) return [];
-  const detail = `is ${stepWaitSeconds}, but some cards' holds expire after 4 days and 18 hours, which cancels the order`;
+  const detail = `is ${stepWaitSeconds}, but some cards' authorizations expire after 4 days and 18 hours, which cancels the order`;
   const todo = `Set it to at most ${SHORTEST_AUTHORIZATION_SECONDS}, or set PAYMENT_CAPTURE=automatic.`;
   return [{ name: 'ORDER_STEP_WAIT_SECONDS', ...warn(detail, todo) }];
 }

@@ -1,8 +1,8 @@
 /** Tells the operator of a resolve or a withdrawal how it stands, as the console does. */
-import { resolvesOf } from '../../client/instructions.ts';
+import { instructionFor, resolvesOf } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import { pause } from '../../client/timing.ts';
-import { instructionOf, resolverInstructionOf, WAIT } from '../../domain/money-words/debt-words.ts';
+import { WAIT } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument, StepDocument } from '../../orders/documents.ts';
 import { plain } from '../terminal.ts';
 import { factsOf, unlessFailed } from './reads.ts';
@@ -23,29 +23,29 @@ export interface Told {
 
 const WAITING: Told = { words: WAIT, isWaiting: true };
 
-/** @param refundId undefined for the order's payment. */
+/**
+ * @param refundId undefined for the order's payment.
+ * @param isResolver whether the debt's resolve is this command's.
+ */
 export function toldOfDebt(
-  { debts = [], currency }: OrderDocument,
+  order: OrderDocument,
   refundId: string | undefined,
-  inWords = instructionOf,
+  isResolver = false,
 ): Told {
-  const debt = debts.find((one) => one.refundId === refundId);
+  const debt = order.debts?.find((one) => one.refundId === refundId);
   if (debt === undefined) return WAITING;
   const { next } = debt;
   return {
-    words: inWords(debt, currency),
-    isWaiting: next.do === 'wait' && next.because !== 'pending',
+    words: instructionFor(debt, order, isResolver && next.do === 'taken-on' ? next : undefined),
+    isWaiting: next.do === 'wait' && (next.because === 'call' || next.because === 'read'),
   };
 }
 
 /** A colleague may take a hold over while its operator waits. Only one of the two may then be told to pay. */
-export function wordsFor(
+export const isOwnResolve = (
   { paidOutside, why }: Resolve,
   step: StepDocument | undefined,
-): typeof instructionOf {
-  const isOwn = paidOutside ?? (step && resolvesOf(step).at(-1)?.why === why);
-  return isOwn ? resolverInstructionOf : instructionOf;
-}
+): boolean => paidOutside ?? (step !== undefined && resolvesOf(step).at(-1)?.why === why);
 
 /** For a call that moves no money. */
 export const toldOfCall = (state: string, words: string | undefined): Told =>

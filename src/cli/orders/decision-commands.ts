@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { Run } from '../command.ts';
 import { addAction, idsOption, liftHoldOption, withRefundArguments } from './action-options.ts';
 import { acknowledge, decideRefund, withdrawRefund } from './decisions.ts';
-import type { DecideOptions } from './decisions.ts';
+import type { AcknowledgeOptions, DecideOptions } from './decisions.ts';
 import type { OperatorAction } from './shop.ts';
 
 /** The subcommands of `ops` that say what is owed, and move no money. */
@@ -13,7 +13,8 @@ export function addDecisionCommands(ops: Command, run: Run): void {
       'withdraw-refund',
       'Withdraw a stuck or failed refund that is not owed.',
       `A stuck refund fails with the code "withdrawn" once its call is known not to have paid. It restocks nothing, and its
-amount and units are free again. If its call has paid, it succeeds instead. A failed refund only stops being owed.
+amount and units are free again. If its call has paid, it succeeds instead. If it replaces a failed refund, that is
+owed again. A failed refund stops being owed, and the goods of a rejected return go back to the order, and will ship.
 You cannot reverse a withdrawal. For goods that did come back, use "refund --amount 0 --restock".
 
 Example:
@@ -47,14 +48,16 @@ Examples:
   addAction(
     ops,
     'acknowledge',
-    'Clear the attention overpaid, once you have looked into it.',
-    `It changes no amount. A new cause raises the attention again.
+    'Clear the attention overpaid or restock-due, once you have looked into it.',
+    `It changes no amount and no stock. A new cause raises the attention again.
 
-Example:
-  npx order-saga ops acknowledge ORD-0190… --who ada --why "the customer has paid it back"`,
+Examples:
+  npx order-saga ops acknowledge ORD-0190… --who ada --why "the customer has paid it back"
+  npx order-saga ops acknowledge ORD-0190… --refund REF-5c1e… --why "the customer keeps the lamp"`,
   )
     .argument('<order>', 'an order id, ORD-…')
-    .action((orderId: string, options: OperatorAction) =>
+    .option('--refund <refund>', 'the rejected return whose goods are not restocked, and may ship')
+    .action((orderId: string, options: AcknowledgeOptions) =>
       run(options, (context) => acknowledge(context, orderId, options)),
     );
 }

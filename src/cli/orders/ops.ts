@@ -6,7 +6,7 @@ import type { StepName } from '../../workflows/order-saga.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { printOutcome, toldOfCall, toldOfDebt, wordsFor } from './after-action.ts';
+import { isOwnResolve, printOutcome, toldOfCall, toldOfDebt } from './after-action.ts';
 import {
   apiFor,
   ask,
@@ -66,7 +66,7 @@ export async function retryOrResolve(
       const resolved = order.steps.find(({ name }) => name === step);
       return resolved && step !== 'payment'
         ? toldOfCall(resolved.compensationState, compensationInstruction(resolved, order))
-        : toldOfDebt(order, undefined, wordsFor(details, resolved));
+        : toldOfDebt(order, undefined, isOwnResolve(details, resolved));
     });
   }
   return EXIT.done;

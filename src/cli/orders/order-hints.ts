@@ -2,18 +2,19 @@
 import { hasResolve } from '../../client/instructions.ts';
 import type { OrderFacts } from '../../client/instructions.ts';
 import type { OrderDocument, RefundDocument } from '../../orders/documents.ts';
-import { debtHints, ONCE_FIXED, opsHint } from './debt-hints.ts';
+import { debtHints, goodsHints, ONCE_FIXED, opsHint } from './debt-hints.ts';
 
 export const orderHints = ({ order, refunds }: OrderFacts): string[] => [
-  ...refunds.flatMap(refundHints),
+  ...refunds.flatMap((refund) => refundHints(refund, order)),
   ...compensationHints(order),
   ...overpaidHints(order),
 ];
 
-export function refundHints(refund: RefundDocument): string[] {
+export function refundHints(refund: RefundDocument, order: OrderDocument): string[] {
   const { orderId, refundId, debt, steps } = refund;
   return [
-    ...(debt ? debtHints(debt, refund) : []),
+    ...(debt ? debtHints(debt, order) : []),
+    ...goodsHints(order, refundId),
     ...steps
       .filter((step) => step.name !== 'refund' && step.state === 'stuck' && !hasResolve(step))
       .map(({ name }) => opsHint(ONCE_FIXED, 'retry-refund', orderId, refundId, '--step', name)),

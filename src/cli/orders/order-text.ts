@@ -6,6 +6,7 @@ import {
   whyStuck,
 } from '../../client/advice.ts';
 import { compensationInstruction, hasResolve } from '../../client/instructions.ts';
+import type { Reader } from '../../client/instructions.ts';
 import {
   actionOf,
   actorOf,
@@ -49,6 +50,7 @@ export function orderLines(
   terminal: Terminal,
   order: OrderDocument,
   refunds: readonly RefundDocument[],
+  reader?: Reader,
 ): readonly string[] {
   const reason = order.reason === null ? '' : `, ${plain(order.reason)}`;
   const sections = [
@@ -58,8 +60,8 @@ export function orderLines(
     order.steps.flatMap(detailLines),
     order.steps.flatMap(errorLines),
     paymentActionLines(order).map(plain),
-    order.steps.flatMap((step) => adviceLines(step, order)),
-    refundLines(terminal, refunds, [order]),
+    order.steps.flatMap((step) => adviceLines(step, order, reader)),
+    refundLines(terminal, refunds, [order], { reader }),
     [moneyStatement(order, refunds), ...moneyAdvice(order), ...overpaidLines(order)].map(plain),
     nextLines(order),
   ].filter((lines) => lines.length > 0);
@@ -150,18 +152,22 @@ export const paymentActionLines = (order: OrderDocument): string[] =>
   moneyActionLines(order, undefined, order.steps.find(({ hold }) => hold)?.hold);
 
 /** Why a step's compensation is stuck, and what to do about it. Undefined if it needs no operator. */
-export function compensationAdvice(step: StepDocument, order: OrderDocument): string | undefined {
+export function compensationAdvice(
+  step: StepDocument,
+  order: OrderDocument,
+  reader?: Reader,
+): string | undefined {
   const { name, compensationState, compensationLastError, hold } = step;
   const isStuck = compensationState === 'stuck' && !hasResolve(step) && !hold;
   const sentences = [
     isStuck && whyStuck(name, compensationLastError),
-    compensationInstruction(step, order),
+    compensationInstruction(step, order, reader),
   ].filter(Boolean);
   return sentences.length > 0 ? sentences.join(' ') : undefined;
 }
 
-function adviceLines(step: StepDocument, order: OrderDocument): readonly string[] {
-  const advice = compensationAdvice(step, order);
+function adviceLines(step: StepDocument, order: OrderDocument, reader?: Reader): readonly string[] {
+  const advice = compensationAdvice(step, order, reader);
   return advice === undefined ? [] : [plain(`${step.name} compensation: ${advice}`)];
 }
 

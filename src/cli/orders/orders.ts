@@ -17,6 +17,7 @@ import {
   paintedStatus,
   pendingPaymentLines,
 } from './order-text.ts';
+import { readerOf } from './reads.ts';
 import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
 import type { AsOperator } from './shop.ts';
 
@@ -33,7 +34,10 @@ export async function status(
     ? []
     : await ask(api, (shop, limits) => shop.refunds.list(orderId, limits));
   if (terminal.json) terminal.out(JSON.stringify(order));
-  else for (const line of orderLines(terminal, order, refunds)) terminal.out(line);
+  else {
+    const reader = await readerOf(api, order);
+    for (const line of orderLines(terminal, order, refunds, reader)) terminal.out(line);
+  }
   for (const hint of orderHints({ order, refunds })) terminal.note(hint);
   return EXIT.done;
 }

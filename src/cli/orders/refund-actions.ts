@@ -2,13 +2,13 @@
 import { refundInstruction, resolvesOf } from '../../client/instructions.ts';
 import { money } from '../../client/order.ts';
 import { refundPath } from '../../client/paths.ts';
+import { checkFirstOf, refundsInWords } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument, StepDocument } from '../../orders/documents.ts';
 import type { Context } from '../command.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
-import { printOutcome, toldOfCall, toldOfDebt, wordsFor } from './after-action.ts';
-import { checkFirstOf } from './debt-hints.ts';
+import { isOwnResolve, printOutcome, toldOfCall, toldOfDebt } from './after-action.ts';
 import { apiFor, ask, requireOutsideForAmount } from './shop.ts';
 import type { Api, AskOptions, Resolve } from './shop.ts';
 
@@ -65,16 +65,18 @@ function retryWords({ debt, currency }: RefundDocument, named: readonly string[]
   const { stop } = debt;
   const unnamed = stop?.refunds.filter((id) => !named.includes(id)) ?? [];
   if (unnamed.length > 0)
-    return `The refund is not sent, because someone has refunded at the provider since it was requested (${unnamed.join(', ')}).`;
+    return `The refund is not sent, because someone has refunded ${refundsInWords(debt, unnamed, currency)} at the provider since it was requested.`;
   const later = checkFirstOf(debt);
   return [
     REPEATED,
     ...(stop
       ? [
-          `The customer gets it in addition to ${stop.refunds.join(', ')}: ${money(stop.amountInAll, currency)} in all.`,
+          `The customer gets it in addition to ${refundsInWords(debt, stop.refunds, currency)}: ${money(stop.amountInAll, currency)} in all.`,
         ]
       : []),
-    ...(later.length > 0 ? [`The customer also gets the later ${later.join(', ')}.`] : []),
+    ...(later.length > 0
+      ? [`The customer also gets the later ${refundsInWords(debt, later, currency)}.`]
+      : []),
   ].join(' ');
 }
 
@@ -100,7 +102,7 @@ export async function resolveRefund(
     const resolved = lastResolved(refund);
     return resolved?.name === 'restock' && !paidOutside
       ? toldOfCall(resolved.state, refundInstruction(resolved, refund))
-      : toldOfDebt(order, refundId, wordsFor(options, resolved));
+      : toldOfDebt(order, refundId, isOwnResolve(options, resolved));
   });
   return EXIT.done;
 }

@@ -57,6 +57,7 @@ Examples:
 
 If no response came, run the same command with the same key. A new key makes a second refund.
 To pay a failed refund, use a new key and --replaces. Without that flag it stays owed until an operator decides.
+--replaces restocks nothing. For a rejected return, "status" prints the command with its goods.
 ${EXIT_CODES_HELP}`,
     )
     .action((order: string, options: RefundOptions) =>
@@ -79,7 +80,9 @@ const stepOption = (): Option =>
 /** The subcommands of `ops`. */
 export function addStuckRefundCommands(ops: Command, run: Run): void {
   withJson(ops.command('list-refunds'))
-    .description('List the refunds of all tenants that need an operator, oldest first.')
+    .description(
+      'List the refunds of all tenants that need an operator: stuck ones, and then those that are owed.',
+    )
     .action((options: object) => run(options, listStuckRefunds));
 
   addAction(

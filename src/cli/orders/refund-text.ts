@@ -1,6 +1,13 @@
 import { whyStuck } from '../../client/advice.ts';
-import { hasResolve, refundInstruction } from '../../client/instructions.ts';
+import {
+  hasResolve,
+  instructionFor,
+  isShown,
+  refundInstruction,
+} from '../../client/instructions.ts';
+import type { Reader } from '../../client/instructions.ts';
 import { actionOf, actorOf, money } from '../../client/order.ts';
+import { goodsInstruction, goodsOf } from '../../client/rejected-returns.ts';
 import { unitsInWords } from '../../domain/items.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../../orders/documents.ts';
@@ -29,7 +36,10 @@ export function refundLines(
   terminal: Terminal,
   refunds: readonly RefundDocument[],
   orders: readonly OrderDocument[],
-  { namesOrder = false } = {},
+  {
+    namesOrder = false,
+    reader,
+  }: { readonly namesOrder?: boolean; readonly reader?: Reader | undefined } = {},
 ): readonly string[] {
   const heads = table(
     refunds.map((refund) => [
@@ -45,16 +55,21 @@ export function refundLines(
     ...detailsOf(
       refund,
       orders.find(({ orderId }) => orderId === refund.orderId),
+      reader,
     ).map((line) => `  ${plain(line)}`),
   ]);
 }
 
-function detailsOf(refund: RefundDocument, order: OrderDocument | undefined): string[] {
+function detailsOf(
+  refund: RefundDocument,
+  order: OrderDocument | undefined,
+  reader: Reader | undefined,
+): string[] {
   const { origin, reason, pendingReason, replaces, failureCode, who, operator } = refund;
   const { items, steps } = refund;
   const actor = who ?? operator;
   return [
-    origin === 'provider' && `made at the provider: ${refund.providerRefundId ?? ''}`,
+    origin === 'provider' && `made at the provider: ${providerRefundOf(refund)}`,
     origin === 'api' && steps.length === 0 && reason && 'made by the compensation',
     pendingReason && `pending at the provider: ${pendingReason}`,
     replaces && `replaces ${replaces}`,
@@ -63,9 +78,20 @@ function detailsOf(refund: RefundDocument, order: OrderDocument | undefined): st
     items.length > 0 && `items: ${unitsInWords(items)}`,
     failureCode && `failure code: ${failureCode}`,
     ...steps.flatMap((step) => stepDetailsOf(step, refund)),
-    ...debtLines(refund, order),
+    ...debtLines(refund, order, reader),
   ].filter((line): line is string => Boolean(line));
 }
+
+/** A resolve may have taken a part of it. */
+const providerRefundOf = ({
+  providerRefundId = '',
+  amount,
+  providerAmount = amount,
+  currency,
+}: RefundDocument): string =>
+  providerAmount === amount
+    ? providerRefundId
+    : `${providerRefundId}, of ${money(providerAmount, currency)} in all`;
 
 function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | undefined)[] {
   const { name, state, lastError, interventions = [] } = step;
@@ -83,12 +109,23 @@ function stepDetailsOf(step: StepDocument, refund: RefundDocument): (string | un
 }
 
 /** What operators have said about a refund's money, and what to do about it next. */
-export function debtLines(refund: RefundDocument, order: OrderDocument | undefined): string[] {
+export function debtLines(
+  refund: RefundDocument,
+  order: OrderDocument | undefined,
+  reader?: Reader,
+): string[] {
   const { refundId, debt, warning, currency, steps } = refund;
-  const words = debt ? instructionOf(debt, currency) : warning;
+  const goods = order && goodsOf(order, refundId);
+  const words = [
+    debt === undefined && warning,
+    debt &&
+      isShown(debt) &&
+      (order ? instructionFor(debt, order, reader) : instructionOf(debt, currency)),
+    goods && goodsInstruction(goods),
+  ];
   return [
     ...moneyActionLines(order, refundId, steps.find(({ hold }) => hold)?.hold),
-    ...(words === undefined ? [] : [words]),
+    ...words.filter((line) => typeof line === 'string'),
   ];
 }
 

@@ -12,7 +12,7 @@ import { overpaidLines } from './account-text.ts';
 import { keyedJson, withKey } from './keyed-options.ts';
 import type { KeyedOptions } from './keyed-options.ts';
 import { overpaidHints, refundHints } from './order-hints.ts';
-import { factsOf, unlessFailed } from './reads.ts';
+import { factsOf, readerOf, unlessFailed } from './reads.ts';
 import { debtLines, paintedRefundStatus, refundLines, stuckLines } from './refund-text.ts';
 import { apiFor, ask, callerOf, requireOperator } from './shop.ts';
 import type { Api, AsOperator } from './shop.ts';
@@ -94,17 +94,13 @@ function show(
   if (result.replayed) out('  replayed  the key was used before, so no second refund was made');
   for (const line of current ? debtLines(current, order) : []) out(`  ${plain(line)}`);
   for (const line of order ? overpaidLines(order) : []) out(plain(line));
-  if (status === 'failed') note(failureNote(result, current));
+  if (status === 'failed')
+    note(
+      `This refund returned no money. For what the order owes: npx order-saga status ${result.orderId}`,
+    );
   if (status === 'pending') note(`For its outcome, run the same command with --key ${key}`);
-  for (const hint of current ? refundHints(current) : []) note(hint);
-  for (const hint of order ? overpaidHints(order) : []) note(hint);
-}
-
-/** A refund that is withdrawn, or that other money may have paid, must not be tried again. */
-function failureNote({ orderId, refundId }: RefundResult, current?: RefundDocument): string {
-  return current?.debt?.next.do === 'pay'
-    ? `The money was not returned. To try again, use a new key and --replaces ${refundId}`
-    : `This refund returned no money. For what the order owes: npx order-saga status ${orderId}`;
+  if (current === undefined || order === undefined) return;
+  for (const hint of [...refundHints(current, order), ...overpaidHints(order)]) note(hint);
 }
 
 /** `list-refunds`: the refunds of one order. */
@@ -118,8 +114,12 @@ export async function listRefunds(
   const { order, refunds } = await factsOf(api, orderId);
   if (terminal.json) terminal.out(JSON.stringify({ refunds }));
   else {
-    const lines = [...refundLines(terminal, refunds, [order]), ...overpaidLines(order).map(plain)];
-    showList(terminal, lines, [...refunds.flatMap(refundHints), ...overpaidHints(order)]);
+    const reader = await readerOf(api, order);
+    showList(
+      terminal,
+      [...refundLines(terminal, refunds, [order], { reader }), ...overpaidLines(order).map(plain)],
+      [...refunds.flatMap((one) => refundHints(one, order)), ...overpaidHints(order)],
+    );
   }
   return EXIT.done;
 }
@@ -131,7 +131,7 @@ export async function listStuckRefunds(context: Context): Promise<ExitCode> {
   await requireOperator(api);
   const refunds = await ask(api, (shop, options) => shop.refunds.needingAttention(options));
   if (refunds.length >= MAX_STUCK_REFUNDS)
-    terminal.note(`These are the oldest ${refunds.length}. There may be more.`);
+    terminal.note(`These are the first ${refunds.length}. There may be more.`);
   if (terminal.json) {
     terminal.out(JSON.stringify({ refunds }));
     return EXIT.done;
@@ -141,7 +141,9 @@ export async function listStuckRefunds(context: Context): Promise<ExitCode> {
     overpaidLines(order).map((line) => `${order.orderId}: ${plain(line)}`),
   );
   // The commands for 100 refunds would push the list off the screen.
-  const hints = refunds.map(refundHints).find(({ length }) => length > 0) ?? [];
+  const hintsOf = (one: RefundDocument): string[] =>
+    orders.flatMap((order) => (order.orderId === one.orderId ? refundHints(one, order) : []));
+  const hints = refunds.map(hintsOf).find(({ length }) => length > 0) ?? [];
   showList(
     terminal,
     [...refundLines(terminal, refunds, orders, { namesOrder: true }), ...overpaid],

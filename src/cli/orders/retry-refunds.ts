@@ -1,12 +1,11 @@
 import { hasResolve } from '../../client/instructions.ts';
 import { slugOf } from '../../client/errors.ts';
-import { instructionOf } from '../../domain/money-words/debt-words.ts';
+import { checkFirstOf, instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
 import type { Context } from '../command.ts';
 import { EXIT, usageError } from '../exit-codes.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { plain } from '../terminal.ts';
-import { checkFirstOf } from './debt-hints.ts';
 import { retryRefund, sendRefundAction } from './refund-actions.ts';
 import type { RefundActionOptions, RefundRef } from './refund-actions.ts';
 import { apiFor, ask, asRejection, listedOrders, Rejection, requireOperator } from './shop.ts';

@@ -105,7 +105,7 @@ const CHARGE_CHECKS: readonly Check[] = [
   },
   {
     name: 'capture',
-    claim: 'a hold can be captured once, and not after its cancel',
+    claim: 'an authorization can be captured once, and not after its cancel',
     async run(sandbox) {
       const kept = await sandbox.confirmed({ capture: 'manual' });
       await requireStatus(sandbox, kept, 'authorized');
@@ -113,7 +113,10 @@ const CHARGE_CHECKS: readonly Check[] = [
       assert.ok(await rejectionOf(sandbox.capture(kept)), 'a second capture was accepted');
       const cancelled = await sandbox.confirmed({ capture: 'manual' });
       await sandbox.cancel(cancelled);
-      assert.ok(await rejectionOf(sandbox.capture(cancelled)), 'a cancelled hold was captured');
+      assert.ok(
+        await rejectionOf(sandbox.capture(cancelled)),
+        'a cancelled authorization was captured',
+      );
       return requireStatus(sandbox, kept, 'paid');
     },
   },

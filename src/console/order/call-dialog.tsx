@@ -1,15 +1,18 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
+import { OrderSagaError } from '../../client/index.ts';
+import { instructionFor, isReader } from '../../client/instructions.ts';
 import { actorOf } from '../../client/order.ts';
 import type { DebtAction } from '../../domain/account/index.ts';
-import { instructionOf, laterRefundsWords } from '../../domain/money-words/debt-words.ts';
+import { laterRefundsWords } from '../../domain/money-words/debt-words.ts';
 import { moneyStatement } from '../../domain/money-words/money-statement.ts';
+import { WhoField } from '../reader.tsx';
 import { shopOf } from '../shop.ts';
 import { currentOf, lastResolveOf } from './calls.ts';
 import type { Call } from './calls.ts';
-import { ConfirmDialog, ReasonField, WhoField } from './confirm-dialog.tsx';
-import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
-import { liftsOf, liftWords } from './lifts.tsx';
+import { ConfirmDialog, ReasonField } from './confirm-dialog.tsx';
+import type { DialogProps, Field } from './confirm-dialog.tsx';
+import { liftsOf, liftWords } from './lifts.ts';
 import type { OrderDetails } from './use-order.ts';
 
 export interface CallDialogProps extends DialogProps {
@@ -24,7 +27,6 @@ interface FrameProps extends CallDialogProps {
   readonly confirm?: string;
   /** The request's fields, besides `why` and `who`. */
   readonly bodyOf: (field: Field) => object;
-  readonly result: Result;
   readonly children: ComponentChildren;
 }
 
@@ -33,11 +35,13 @@ export const shownCall = ({ call, details }: CallDialogProps): Call =>
   currentOf(call, details) ?? call;
 
 /** What the dialogs of all actions on a call share. It sends nothing once a colleague has acted on that call. */
-export function CallDialog({ verb, confirm, bodyOf, result, children, ...props }: FrameProps) {
+export function CallDialog({ verb, confirm, bodyOf, children, ...props }: FrameProps) {
   const { token, details, call: opened, action } = props;
   const [knownLifts] = useState(liftsOf(opened, details.order).length);
   const { name, path, debt } = shownCall(props);
-  const checkFirst = debt && 'checkFirst' in debt.next ? debt.next.checkFirst : [];
+  const checkFirst = debt && laterRefundsWords(debt, details.order.currency);
+  // Colleagues may share a token, so a resolve is the reader's only if this dialog may have stored it.
+  const mayBeStored = useRef(false);
 
   const factsOf = (now: OrderDetails): unknown => [
     currentOf(opened, now)?.debt,
@@ -46,22 +50,29 @@ export function CallDialog({ verb, confirm, bodyOf, result, children, ...props }
 
   function obstacleOf(now: OrderDetails): string | undefined {
     const { order, refunds } = now;
+    const reader = mayBeStored.current ? props.reader() : undefined;
+    const call = currentOf(opened, now);
+    const instruction = call?.debt ? ` ${instructionFor(call.debt, order, reader)}` : '';
+    const last = call && lastResolveOf(call);
+    const resolve = last?.at === lastResolveOf(opened)?.at ? undefined : last;
+    if (resolve && isReader(resolve, reader)) return `Your request was stored.${instruction}`;
     const lift = liftsOf(opened, order)[knownLifts];
     if (lift) return liftWords(lift, order);
-    const call = currentOf(opened, now);
-    const resolve = call && lastResolveOf(call);
-    if (resolve && resolve.at !== lastResolveOf(opened)?.at)
-      return `${actorOf(resolve)} has already ${call.step.hold?.withdraws ? 'withdrawn' : 'resolved'} this: “${resolve.why}”. Ask them before you pay or change anything.`;
+    if (resolve)
+      return `${actorOf(resolve)} has already ${call?.step.hold?.withdraws ? 'withdrawn' : 'resolved'} this: “${resolve.why}”. Ask them before you pay or change anything.`;
     if (call?.debt ? call.debt.actions.includes(action) : call?.isStuck) return undefined;
-    const instruction = call?.debt ? ` ${instructionOf(call.debt, order.currency)}` : '';
     return `This action no longer applies. The order now says: ${moneyStatement(order, refunds)}.${instruction}`;
   }
 
-  async function send(field: Field): Promise<Result> {
+  async function send(field: Field): Promise<void> {
     const route = action === 'pay-outside' ? 'resolve' : action;
     const body = { why: field('why'), who: field('who'), ...bodyOf(field) };
-    await shopOf(token).request(`${path}/${route}`, { method: 'POST', body });
-    return result;
+    try {
+      await shopOf(token).request(`${path}/${route}`, { method: 'POST', body });
+    } catch (error) {
+      mayBeStored.current ||= error instanceof OrderSagaError && (error.status ?? 500) >= 500;
+      throw error;
+    }
   }
 
   return (
@@ -74,9 +85,9 @@ export function CallDialog({ verb, confirm, bodyOf, result, children, ...props }
       send={send}
     >
       {children}
-      {checkFirst.length > 0 && (
+      {checkFirst && (
         <p>
-          <strong>{laterRefundsWords(checkFirst)}</strong>
+          <strong>{checkFirst}</strong>
         </p>
       )}
       <ReasonField />
@@ -94,7 +105,3 @@ export function HoldWarning({ call: { step } }: { readonly call: Call }) {
     </p>
   );
 }
-
-/** The request's field for such an action. */
-export const liftField = ({ step }: Call): { readonly liftHold?: true } =>
-  step.hold ? { liftHold: true } : {};

@@ -18,6 +18,8 @@ export interface Call {
   readonly lastError?: string | undefined;
   /** What the call is to pay, if it returns money. */
   readonly debt?: Debt | undefined;
+  /** Absent for a compensation. */
+  readonly refund?: RefundDocument;
 }
 
 export interface DebtCall extends Call {
@@ -50,6 +52,7 @@ export function refundCall(refund: RefundDocument, step: Call['step']): Call {
     isStuck: step.state === 'stuck',
     lastError: step.lastError,
     debt: isMoney ? debt : undefined,
+    refund,
   };
 }
 
@@ -83,10 +86,4 @@ export function openRetryOf({ isStuck, step, debt }: Call): ActionDocument | und
   const last = step.interventions?.at(-1);
   const hasEnded = !isStuck || step.retryRejectedAt || step.hold || debt?.stop;
   return last?.action === 'retry' && !hasEnded ? last : undefined;
-}
-
-/** Names a refund that a debt refers to, such as "$7.00 (re_3Nx)". */
-export function refundWords(id: string, refunds: readonly RefundDocument[]): string {
-  const refund = refunds.find((one) => one.refundId === id || one.providerRefundId === id);
-  return refund ? `${formatMoney(refund.amount, refund.currency)} (${id})` : id;
 }

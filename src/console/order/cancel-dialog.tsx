@@ -1,6 +1,7 @@
 import { formatMoney } from '../../domain/money.ts';
+import { WhoField } from '../reader.tsx';
 import { shopOf } from '../shop.ts';
-import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
+import { ConfirmDialog } from './confirm-dialog.tsx';
 import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
 import { CONFIRMED_FIRST } from './failure-text.ts';
 import type { OrderDetails } from './use-order.ts';

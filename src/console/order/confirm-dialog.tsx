@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
+import type { Reader } from '../../client/instructions.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { Failure } from '../labels.tsx';
@@ -8,12 +9,16 @@ import { pressOnce, SendButton } from '../send-button.tsx';
 import { failureText } from './failure-text.ts';
 import type { OrderDetails } from './use-order.ts';
 
-/** Says what has come of an action. The page asks again whenever the order changes. */
+/** Says what has come of an action that is not about money. The page asks again whenever the order changes. */
 export type Result = (details: OrderDetails) => string;
+
+const NO_NOTICE: Result = () => '';
 
 /** The props of every dialog. */
 export interface DialogProps {
   readonly token: string;
+  /** Reads the name that the user has typed by now. */
+  readonly reader: () => Reader | undefined;
   /** The order as the page shows it now. */
   readonly details: OrderDetails;
   readonly read: () => Promise<OrderDetails>;
@@ -34,8 +39,8 @@ interface ConfirmDialogProps extends DialogProps {
   readonly isOutdated?: boolean;
   /** Why the action is not possible, if it is not. The dialog then says only that. */
   readonly obstacleOf: (details: OrderDetails) => string | undefined;
-  /** @throws Error that the dialog shows. */
-  readonly send: (field: Field) => Promise<Result>;
+  /** An action on money has no result, because the order's cards show it. @throws Error that the dialog shows. */
+  readonly send: (field: Field) => Promise<Result | void>;
   readonly children: ComponentChildren;
 }
 
@@ -80,9 +85,8 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
       const now = await read();
       if (obstacleOf(now) !== undefined || JSON.stringify(factsOf?.(now)) !== facts)
         throw new Error('Nothing was sent, because the order has changed.');
-      result.current = await send(
-        (name) => (fields.get(name) as string | null)?.trim() || undefined,
-      );
+      const field: Field = (name) => (fields.get(name) as string | null)?.trim() || undefined;
+      result.current = (await send(field)) ?? NO_NOTICE;
       await catchUp();
       dialog.current?.close();
     } catch (error) {
@@ -152,16 +156,6 @@ function ChangeCheck({ details: { order, refunds } }: Pick<DialogProps, 'details
         <input type="checkbox" required />I have checked the details above again
       </label>
     </div>
-  );
-}
-
-/** The field `who`, which the API stores beside the name of the token. */
-export function WhoField() {
-  return (
-    <label>
-      Your name (optional, not verified)
-      <input name="who" maxLength={ORDER_LIMITS.whoLength} />
-    </label>
   );
 }
 

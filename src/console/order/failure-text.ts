@@ -16,7 +16,7 @@ const TEXTS: Readonly<Record<string, string>> = {
   'undo-not-stuck': NOT_STUCK,
   'refund-not-stuck': NOT_STUCK,
   'refund-not-owed':
-    'Nothing was changed, because this refund no longer owes that money, or its call may be paying it.',
+    'Nothing was changed, because this refund no longer owes that money, or other money may be paying it.',
   'retry-refused':
     'Nothing was sent, because other money has gone back since. Check the amounts again.',
   'order-not-overpaid': NOT_OVERPAID,

@@ -40,11 +40,7 @@ export function Resolver({ call }: { readonly call: Call }) {
   return (
     <p class="quiet">
       {hold ? 'Held' : 'Resolved'} by <bdi>{actorOf(resolve)}</bdi> on <Time at={resolve.at} />
-      {hold && (
-        <>
-          {hold.withdraws && ', to withdraw it'}: <bdi>{hold.why}</bdi>
-        </>
-      )}
+      {hold?.withdraws && ', to withdraw it'}: <bdi>{resolve.why}</bdi>
     </p>
   );
 }

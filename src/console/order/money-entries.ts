@@ -3,13 +3,28 @@ import type { OrderFacts } from '../../client/instructions.ts';
 import { verbsOf } from '../../client/order.ts';
 import type { MoneyAction, Movement, MovementKind } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
+import type { RefundDocument } from '../documents.ts';
 import { actorOf } from './timeline-entry.ts';
 import type { Entry, Tone } from './timeline-entry.ts';
 
-export const failureEvent = (refund: string | undefined): string => `failed ${refund}`;
-
 const eventOf = ({ kind, callKey, refundId, providerId }: Movement): string | undefined =>
-  kind === 'refund-failed' ? failureEvent(refundId ?? providerId) : callKey;
+  kind === 'refund-failed' ? `failed ${providerId ?? refundId}` : callKey;
+
+/** One refund at the provider may have paid several of the order's, so its failure is one event for all of them. */
+export function failureEvent(
+  { refundId, providerRefundId }: RefundDocument,
+  movements: readonly Movement[],
+): string {
+  const own = movements.find((one) => one.kind === 'refund-failed' && one.refundId === refundId);
+  return `failed ${own?.providerId ?? providerRefundId ?? refundId}`;
+}
+
+/** Names a refund by its ID and its whole amount, as in "$12.00 (re_3Nx)". */
+export function refundWords(id: string, refunds: readonly RefundDocument[]): string {
+  const refund = refunds.find((one) => one.refundId === id || one.providerRefundId === id);
+  const amount = refund?.refundId === id ? refund.amount : refund?.providerAmount;
+  return refund && amount !== undefined ? `${formatMoney(amount, refund.currency)} (${id})` : id;
+}
 
 /** Adds each movement to the entry of its call or its failure. Any other gets an entry of its own. */
 export function withMovements(
@@ -17,7 +32,10 @@ export function withMovements(
   movements: readonly Movement[],
   facts: OrderFacts,
 ): Entry[] {
-  const all = [...entries];
+  const all = entries.filter(
+    ({ event }, index) =>
+      event === undefined || entries.findIndex((one) => one.event === event) === index,
+  );
   for (const movement of movements) {
     const own = ofMovement(movement, facts);
     const index = all.findIndex(({ event }) => event !== undefined && event === eventOf(movement));
@@ -91,30 +109,33 @@ const MONEY_ACTIONS: Readonly<Record<MoneyAction['action'], string>> = {
   lift: 'Operator lifted the hold',
   withdraw: 'Operator withdrew',
   decide: 'Operator decided',
-  acknowledge: 'Operator acknowledged that the customer may be paid twice',
+  acknowledge: 'Operator left the goods with the order',
 };
 
 export function ofMoneyAction(one: MoneyAction, { order, refunds }: OrderFacts): Entry {
   const { action, amount, paidBy, inAdditionTo, causes } = one;
   const money = (minor: number): string => formatMoney(minor, order.currency);
-  const subject = action === 'acknowledge' ? '' : `: ${subjectOf(one, { order, refunds })}`;
   return {
     at: one.at,
-    title: `${MONEY_ACTIONS[action]}${subject}`,
+    title: causes
+      ? 'Operator acknowledged that the customer may be paid twice'
+      : `${MONEY_ACTIONS[action]}: ${subjectOf(one, { order, refunds })}`,
     tone: 'calm',
     facts: {
       ...actorOf(one, 'No token on record'),
       Reason: one.why,
-      'No longer owed': amount === undefined ? undefined : money(amount),
-      'Paid by': paidBy?.map((part) => `${money(part.amount)} of ${part.id}`).join(', '),
-      'Other money': inAdditionTo?.join(', '),
+      Withdrawn: amount === undefined ? undefined : money(amount),
+      'Paid by': paidBy
+        ?.map((part) => `${money(part.amount)} of ${refundWords(part.id, refunds)}`)
+        .join(', '),
+      'Other money': inAdditionTo?.map((id) => refundWords(id, refunds)).join(', '),
       'Too much': causes?.map((cause) => money(cause.amount)).join(', '),
     },
   };
 }
 
 /** The call that an action is about, such as "Refund of $10.00". */
-export function subjectOf({ refundId }: MoneyAction, { order, refunds }: OrderFacts): string {
+function subjectOf({ refundId }: MoneyAction, { order, refunds }: OrderFacts): string {
   if (refundId === undefined) return verbsOf(order.steps, 'payment').compensate;
   const refund = refunds.find((one) => one.refundId === refundId);
   return refund ? `Refund of ${formatMoney(refund.amount, order.currency)}` : refundId;

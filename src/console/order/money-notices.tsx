@@ -5,6 +5,7 @@ import { formatMoney } from '../../domain/money.ts';
 import { overpaidWords } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument } from '../documents.ts';
 import { Folded, Verbatim } from '../labels.tsx';
+import { Buttons } from './stuck.tsx';
 import { reasonText } from './timeline.ts';
 
 export function DisputeNotice({ order: { dispute, currency } }: { readonly order: OrderDocument }) {
@@ -56,15 +57,11 @@ export function OverpaidNotice({ order, canOperate, onAcknowledge }: OverpaidNot
     <div class="card stuck">
       <h2>The customer may be paid twice</h2>
       <Overpayments order={order} />
-      {canOperate ? (
-        <div class="buttons">
-          <button type="button" onClick={onAcknowledge}>
-            Acknowledge
-          </button>
-        </div>
-      ) : (
-        <p>This token cannot acknowledge it. Ask an operator who can make changes.</p>
-      )}
+      <Buttons
+        buttons={[
+          { label: 'Acknowledge', isMain: true, isAllowed: canOperate, press: onAcknowledge },
+        ]}
+      />
     </div>
   );
 }

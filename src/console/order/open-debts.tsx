@@ -1,24 +1,27 @@
 /** Asks how a new refund relates to the refunds that the order still owes. No answer is the default. */
+import type { OrderFacts } from '../../client/instructions.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { OrderDocument } from '../documents.ts';
+import { RefundOrigin } from './debt-notice.tsx';
 
 /** A cancelled order's payment is left out, because any new refund pays that. */
 export const openDebtsOf = ({ debts = [] }: OrderDocument): Debt[] =>
   debts.filter(({ refundId, state }) => refundId !== undefined && state !== 'closed');
 
-interface OpenDebtsProps {
-  readonly order: OrderDocument;
+export const failedDebtsOf = (order: OrderDocument): Debt[] =>
+  openDebtsOf(order).filter(({ state }) => state === 'failed');
+
+interface OpenDebtsProps extends OrderFacts {
   readonly replaces: string | undefined;
   /** @param refundId is undefined for other money. */
   readonly onChoose: (refundId: string | undefined) => void;
 }
 
-export function OpenDebts({ order, replaces, onChoose }: OpenDebtsProps) {
-  const debts = openDebtsOf(order);
-  const failed = debts.filter(({ state }) => state === 'failed');
-  const unsent = debts.filter(({ state }) => state !== 'failed');
+export function OpenDebts({ order, refunds, replaces, onChoose }: OpenDebtsProps) {
+  const failed = failedDebtsOf(order);
+  const unsent = openDebtsOf(order).filter(({ state }) => state !== 'failed');
   const money = (minor: number): string => formatMoney(minor, order.currency);
   return (
     <>
@@ -43,7 +46,7 @@ export function OpenDebts({ order, replaces, onChoose }: OpenDebtsProps) {
         </div>
       )}
       {failed.length > 0 && (
-        <fieldset class="card stuck">
+        <fieldset key={failed.map(({ refundId }) => refundId).join()} class="card stuck">
           <legend>Does this refund replace a failed one?</legend>
           {failed.map((debt) => (
             <div key={debt.refundId}>
@@ -52,11 +55,19 @@ export function OpenDebts({ order, replaces, onChoose }: OpenDebtsProps) {
                   type="radio"
                   name="replaces"
                   required
+                  disabled={!debt.actions.includes('refund')}
                   defaultChecked={debt.refundId === replaces}
                   onChange={() => onChoose(debt.refundId)}
                 />
-                It replaces the failed refund of {money(debt.amount)}, which still owes{' '}
-                {money(debt.left)}
+                <span>
+                  It replaces the failed refund of {money(debt.amount)}, which still owes{' '}
+                  {money(debt.left)}.{' '}
+                  {refunds
+                    .filter(({ refundId }) => refundId === debt.refundId)
+                    .map((refund) => (
+                      <RefundOrigin key={refund.refundId} refund={refund} />
+                    ))}
+                </span>
               </label>
               {needsCheck(debt) && (
                 <p>

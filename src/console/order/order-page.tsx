@@ -1,22 +1,25 @@
 import type { ComponentChildren } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import type { Reader } from '../../client/instructions.ts';
 import { isOverdue } from '../../client/order.ts';
 import type { DebtAction } from '../../domain/account/index.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { Failure, Status } from '../labels.tsx';
+import { readerOf } from '../reader.tsx';
 import { canOperate, tokenOf } from '../tokens.tsx';
 import type { Tokens } from '../tokens.tsx';
 import { AcknowledgeDialog } from './acknowledge-dialog.tsx';
 import type { CallDialogProps } from './call-dialog.tsx';
 import { callsOf, hasDebt, keyOf, lastResolveOf } from './calls.ts';
 import { CancelDialog } from './cancel-dialog.tsx';
+import { cardsOf } from './cards.ts';
 import type { DialogProps, Result } from './confirm-dialog.tsx';
 import { DebtNotice } from './debt-notice.tsx';
 import { DecideDialog } from './decide-dialog.tsx';
 import { FailedDelivery } from './failed-delivery.tsx';
+import { GoodsNotices } from './goods-notices.tsx';
 import { InstructionNotices } from './instruction-notices.tsx';
-import { LiftNotices } from './lifts.tsx';
 import {
   DisputeNotice,
   DuplicateNotice,
@@ -71,7 +74,7 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
   const { order, refunds, deliveries, movements } = data;
   const { refundable } = order;
   const canChange = !tokens.caller.readOnly;
-  const calls = callsOf(data);
+  const reader = (): Reader | undefined => readerOf(tokens);
   const actions: ActionProps = {
     may: (action) => (action === 'refund' ? canChange : canOperate(tokens)),
     onAction(action, call) {
@@ -95,7 +98,9 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           <h1 ref={heading} tabIndex={-1}>
             <Total amount={order.amount} currency={order.currency} /> <Status order={order} />
           </h1>
-          <p class="money">{moneyStatement(order, refunds)}</p>
+          <p class="money" aria-live="polite">
+            {moneyStatement(order, refunds)}
+          </p>
           <Expiry order={order} />
         </div>
         {canChange && order.status === 'processing' && (
@@ -121,15 +126,24 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
         canOperate={canOperate(tokens)}
         onAcknowledge={() => show({ Dialog: AcknowledgeDialog })}
       />
-      <LiftNotices order={order} refunds={refunds} />
       <DuplicateNotice order={order} />
       <DisputeNotice order={order} />
       <ReturnedNotices order={order} />
-      {calls.filter(hasDebt).map((call) => (
-        <DebtNotice key={keyOf(call)} call={call} facts={data} {...actions} />
+      {cardsOf(data, reader()).map((card) => (
+        <DebtNotice key={keyOf(card.call)} card={card} {...actions} />
       ))}
+      <GoodsNotices
+        order={order}
+        refunds={refunds}
+        canChange={canChange}
+        canOperate={canOperate(tokens)}
+        onRestock={(id) => show({ Dialog: (props) => <RefundDialog {...props} restocks={id} /> })}
+        onAcknowledge={(id) =>
+          show({ Dialog: (props) => <AcknowledgeDialog {...props} refundId={id} /> })
+        }
+      />
       <InstructionNotices order={order} refunds={refunds} />
-      {calls
+      {callsOf(data)
         .filter((call) => call.isStuck && !hasDebt(call) && !lastResolveOf(call))
         .map((call) => (
           <StuckNotice key={keyOf(call)} call={call} {...actions} />
@@ -159,7 +173,9 @@ export function OrderPage({ orderId, tokens }: OrderPageProps) {
           )}
         />
       </div>
-      {Dialog && <Dialog token={token} details={data} read={read} onClose={onClose} />}
+      {Dialog && (
+        <Dialog token={token} reader={reader} details={data} read={read} onClose={onClose} />
+      )}
     </article>
   );
 }

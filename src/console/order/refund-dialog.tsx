@@ -1,16 +1,20 @@
 import { useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
+import { goodsOf } from '../../client/rejected-returns.ts';
 import type { Debt } from '../../domain/account/index.ts';
-import { areSameUnits, unitsInWords, withoutUnits } from '../../domain/items.ts';
+import { unitsInWords, withoutUnits } from '../../domain/items.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { formatMoney } from '../../domain/money.ts';
+import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import { moneyStatement } from '../../domain/money-words/money-statement.ts';
 import { toMinorUnits } from '../amount.ts';
+import { WhoField } from '../reader.tsx';
 import { newKey, shopOf } from '../shop.ts';
+import { restockFields } from './action-fields.ts';
 import { AmountField } from './amount-field.tsx';
-import { ConfirmDialog, WhoField } from './confirm-dialog.tsx';
-import type { DialogProps, Field, Result } from './confirm-dialog.tsx';
-import { OpenDebts, openDebtsOf } from './open-debts.tsx';
+import { ConfirmDialog } from './confirm-dialog.tsx';
+import type { DialogProps, Field } from './confirm-dialog.tsx';
+import { failedDebtsOf, OpenDebts, openDebtsOf } from './open-debts.tsx';
 import { outcomeText, refundMadeBy, refundName, useKeptRequest } from './refund-request.ts';
 import type { RefundRequest } from './refund-request.ts';
 import { itemCount, ReturnedItems } from './returned-items.tsx';
@@ -25,19 +29,26 @@ const NOT_ADMITTED: readonly number[] = [401, 403, 404, 408, 429];
 interface RefundDialogProps extends DialogProps {
   /** The ID of the failed refund that the user has chosen to replace. */
   readonly replaces?: string | undefined;
+  /** The ID of the rejected return whose goods the user has chosen to restock, without money. */
+  readonly restocks?: string;
 }
 
 /** While the outcome of a request is unknown, the dialog offers only that request again. */
 export function RefundDialog(props: RefundDialogProps) {
-  const { token, details, onClose } = props;
+  const { token, details, onClose, restocks } = props;
   const { orderId, currency, returnable } = details.order;
   const [replaces, setReplaces] = useState(props.replaces);
   const refundable = replacedIn(details)?.left ?? details.order.refundable ?? 0;
-  const hasAmount = refundable > 0;
+  const hasAmount = refundable > 0 && restocks === undefined;
+  const goods = goodsOf(details.order, restocks ?? replaces)?.items;
   const [kept, keep] = useKeptRequest(details);
   const [typed, setTyped] = useState('');
-  const [wantsRestock, setWantsRestock] = useState(!hasAmount);
-  const [wanted, setWanted] = useState(returnable);
+  const [firstUnits] = useState(returnable);
+  // Until the user chooses, a replacement restocks what its rejected return still has.
+  const [wantsRestock = goods !== undefined, setWantsRestock] = useState(
+    hasAmount ? undefined : true,
+  );
+  const [wanted = goods ?? firstUnits, setWanted] = useState<typeof returnable>();
 
   // The order may have less left by now than the user has entered.
   const text = hasAmount ? typed : '0';
@@ -58,40 +69,28 @@ export function RefundDialog(props: RefundDialogProps) {
     }
     if (amount > refundable) throw new Error(`Amount must be at most ${money(refundable)}.`);
     if (restock && chosen.length === 0) throw new Error('Enter at least one unit to restock.');
-    // Without `items`, the API would also restock units that have come free since the user chose.
-    const isPart = restock && !areSameUnits(chosen, details.order.items);
+    // The user had to say that it replaces none of them.
+    const others = replaces === undefined && amount > 0 ? failedDebtsOf(details.order) : [];
     return {
       key: newKey(),
       body: {
         amount,
         ...(replaces !== undefined && { replaces }),
+        ...(others.length > 0 && { inAdditionTo: others.flatMap((one) => one.refundId ?? []) }),
         reason: field('reason'),
-        restock,
-        ...(isPart && { items: chosen }),
+        ...restockFields(details.order, restock ? chosen : undefined),
         who: field('who'),
       },
       earlier: details.refunds.map(({ refundId }) => refundId),
     };
   }
 
-  async function send(field: Field): Promise<Result> {
+  async function send(field: Field): Promise<void> {
     const request = kept ?? requestOf(field);
     keep(request);
     const options = { idempotencyKey: request.key, waitSeconds: WAIT_SECONDS };
-    const response = await shopOf(token)
-      .orders.refund(orderId, request.body, options)
-      .catch(settle);
+    await shopOf(token).orders.refund(orderId, request.body, options).catch(settle);
     keep(null);
-    // A replayed response has the status of its time, so only the order says how the refund stands.
-    return ({ refunds }) =>
-      outcomeText(
-        refunds.find(({ refundId }) => refundId === response?.refundId) ??
-          refundMadeBy(request, refunds) ?? {
-            amount: request.body.amount,
-            currency,
-            status: 'pending',
-          },
-      );
   }
 
   /** Drops a request that the API has rejected. It returns only if the refund is known to be running. */
@@ -111,6 +110,10 @@ export function RefundDialog(props: RefundDialogProps) {
     const statement = `The order now says: ${moneyStatement(order, refunds)}.`;
     if (kept === null && replaces !== undefined && replacedIn(now) === undefined)
       return `The failed refund is no longer owed. ${statement}`;
+    const question = kept === null && replacedIn(now);
+    if (question && question.actions.includes('decide')) return instructionOf(question, currency);
+    if (kept === null && restocks !== undefined && goodsOf(order, restocks) === undefined)
+      return 'Those goods no longer wait for a restock. Someone else has acted first.';
     if (order.refundable || order.returnable.length > 0) return undefined;
     return `Nothing is left to refund or return. ${statement}`;
   }
@@ -153,7 +156,7 @@ export function RefundDialog(props: RefundDialogProps) {
   return (
     <ConfirmDialog {...dialog} confirm={confirm}>
       {hasAmount && (!isReturn || replaces !== undefined) && (
-        <OpenDebts order={details.order} replaces={replaces} onChoose={setReplaces} />
+        <OpenDebts {...details} replaces={replaces} onChoose={setReplaces} />
       )}
       <p>
         {hasAmount
@@ -175,7 +178,7 @@ export function RefundDialog(props: RefundDialogProps) {
       )}
       {restock && (
         <ReturnedItems
-          key={unitsInWords(returnable)}
+          key={[returnable, goods ?? []].map(unitsInWords).join(';')}
           returnable={returnable}
           chosen={chosen}
           onChange={setWanted}
@@ -196,6 +199,7 @@ export function RefundDialog(props: RefundDialogProps) {
 const factsOf = ({ order, refunds }: OrderDetails): unknown => [
   order.refundable,
   order.returnable,
+  order.rejectedReturns,
   refunds.length,
   openDebtsOf(order).map(({ state, left }) => [state, left]),
 ];

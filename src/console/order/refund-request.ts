@@ -11,9 +11,10 @@ export interface RefundRequest {
     readonly amount: number;
     /** The ID of the failed refund whose debt it takes over. */
     readonly replaces?: string;
+    /** The IDs of the failed refunds that it does not pay. */
+    readonly inAdditionTo?: readonly string[];
     readonly reason: string | undefined;
     readonly restock: boolean;
-    /** Left out for all units of the order, which also works without the capability `returns`. */
     readonly items?: OrderDocument['items'];
     readonly who: string | undefined;
   };
@@ -69,9 +70,7 @@ const OUTCOMES: Readonly<Record<RefundDocument['status'], string>> = {
   failed: 'has failed. The customer did not get this money.',
 };
 
-export function outcomeText(
-  refund: Pick<RefundDocument, 'amount' | 'currency' | 'status'> & Partial<RefundDocument>,
-): string {
+export function outcomeText(refund: RefundDocument): string {
   const outcome = refund.failureCode === 'withdrawn' ? 'was withdrawn.' : OUTCOMES[refund.status];
   return `The ${refundName(refund.amount, refund.currency)} ${outcome}`;
 }

@@ -57,7 +57,6 @@ interface ActionButtonsProps extends CallProps, ActionProps {
 }
 
 export function ActionButtons({ call, actions, primary, may, onAction }: ActionButtonsProps) {
-  const allowed = actions.filter(may);
   const labels: Readonly<Record<DebtAction, string>> = {
     retry: call.step.hold ? 'Lift the hold and retry' : 'Retry',
     resolve: 'Resolve',
@@ -66,24 +65,48 @@ export function ActionButtons({ call, actions, primary, may, onAction }: ActionB
     decide: 'Decide',
     withdraw: 'Withdraw',
   };
+  const buttons = actions.map((action) => ({
+    label: labels[action],
+    isMain: action === primary,
+    isAllowed: may(action),
+    press: () => onAction(action, call),
+  }));
+  return <Buttons buttons={buttons} />;
+}
+
+interface Button {
+  readonly label: string;
+  readonly isMain?: boolean;
+  readonly isAllowed: boolean;
+  readonly press: () => void;
+}
+
+/** The buttons that the token may press. If it cannot do what the card asks for, this says who can. */
+export function Buttons({ buttons }: { readonly buttons: readonly Button[] }) {
+  const allowed = buttons.filter(({ isAllowed }) => isAllowed);
+  const main = buttons.find(({ isMain }) => isMain);
+  const isBarred = main ? !main.isAllowed : allowed.length < buttons.length;
   return (
     <>
+      {isBarred && (
+        <p>
+          This token cannot {main ? `press ${main.label}` : 'take every action on it'}. Ask an
+          operator who can make changes.
+        </p>
+      )}
       {allowed.length > 0 && (
         <div class="buttons">
-          {allowed.map((action) => (
+          {allowed.map(({ label, isMain, press }) => (
             <button
-              key={action}
+              key={label}
               type="button"
-              class={action === primary ? 'primary' : undefined}
-              onClick={() => onAction(action, call)}
+              class={isMain ? 'primary' : undefined}
+              onClick={press}
             >
-              {labels[action]}
+              {label}
             </button>
           ))}
         </div>
-      )}
-      {allowed.length === 0 && actions.length > 0 && (
-        <p>This token cannot act on it. Ask an operator who can make changes.</p>
       )}
     </>
   );

@@ -1,4 +1,5 @@
 /** Puts everything that happened to an order into one list. */
+import type { OrderFacts } from '../../client/instructions.ts';
 import { causeText, shopNameOf, verbsOf } from '../../client/order.ts';
 import type { Movement } from '../../domain/account/index.ts';
 import { declaredNameOf, isShopStep } from '../../domain/added-steps.ts';
@@ -14,7 +15,7 @@ import type {
   RefundDocument,
   StepDocument,
 } from '../documents.ts';
-import { failureEvent, ofMoneyAction, withMovements } from './money-entries.ts';
+import { failureEvent, ofMoneyAction, refundWords, withMovements } from './money-entries.ts';
 import { actorOf } from './timeline-entry.ts';
 import type { Entry, Tone } from './timeline-entry.ts';
 
@@ -68,7 +69,7 @@ export function timelineOf(
     ofOrder(order),
     ofCancel(order),
     ofDispute(order),
-    ...refunds.flatMap((refund) => ofRefund(refund, order.tenant, movements)),
+    ...refunds.flatMap((refund) => ofRefund(refund, facts, movements)),
     (order.moneyActions ?? []).map((one) => ofMoneyAction(one, facts)),
     ...deliveries.map(ofDelivery),
   ];
@@ -170,16 +171,14 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
 /** @returns sequences. The movements add what the provider has paid. */
 function ofRefund(
   refund: RefundDocument,
-  tenant: string,
+  { order: { tenant }, refunds }: OrderFacts,
   movements: readonly Movement[],
 ): Entry[][] {
   const { refundId, providerRefundId, status, steps, reason, restock, failureCode } = refund;
   const isOurs = refund.origin === 'api' && steps.length > 0;
   // Any other document may be only the part of a provider's refund that has paid no debt.
-  const whole = movements.find(
-    ({ providerId }) => !isOurs && providerId !== undefined && providerId === providerRefundId,
-  );
-  const amount = whole ? Math.abs(whole.amount) : refund.amount;
+  const whole = refund.providerAmount ?? refund.amount;
+  const amount = isOurs ? refund.amount : whole;
   const name = amount === 0 ? 'Return' : `Refund of ${formatMoney(amount, refund.currency)}`;
   const request: Entry = {
     at: refund.createdAt,
@@ -196,15 +195,21 @@ function ofRefund(
       'Pending at the provider':
         refund.pendingReason ?? (status === 'pending' && steps.length === 0 ? 'yes' : undefined),
     },
-    details: { ID: refundId, 'Provider ID': providerRefundId },
+    details: {
+      ID: refundId,
+      'Provider ID':
+        providerRefundId &&
+        (amount === whole ? providerRefundId : refundWords(providerRefundId, refunds)),
+    },
   };
+  const failed = whole === amount ? name : `Refund of ${formatMoney(whole, refund.currency)}`;
   const failure: Entry = {
     at: refund.failedAt ?? refund.updatedAt,
-    title: `${name} failed`,
+    title: `${failed} failed`,
     tone: 'bad',
     facts: { Reason: failureCode && reasonText(failureCode) },
     details: { 'Failure code': failureCode },
-    event: failureEvent(isOurs ? refundId : providerRefundId),
+    event: failureEvent(refund, movements),
   };
   // A withdrawal has its own entry.
   const failures = failureCode === 'withdrawn' ? [] : [failure];
@@ -212,13 +217,16 @@ function ofRefund(
     if (step.name === 'refund' && amount === 0) return [];
     const what = step.name === 'refund' ? name : 'Restock';
     // The entry for the failure says the same, with the provider's code.
-    if (step.state === 'refused') return withActions(what, step, [], false);
+    if (step.state === 'refused') return withActions(what, step, [], false, refunds);
     // The stored steps do not show a call that is in flight.
     const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
     const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
-    return withActions(what, step, entries, step.state === 'stuck');
+    return withActions(what, step, entries, step.state === 'stuck', refunds);
   });
-  const isMovement = !isOurs && (whole !== undefined || providerRefundId === undefined);
+  const isMovement =
+    !isOurs &&
+    (providerRefundId === undefined ||
+      movements.some((one) => one.providerId === providerRefundId));
   const entries = [...(isMovement ? [] : [request]), ...ofSteps];
   // Its step now shows the payment outside, which came after the failure.
   if (refund.failedAt !== undefined) return [entries, failures];
@@ -231,6 +239,7 @@ function withActions(
   step: StepDocument,
   entries: Entry[],
   isStuck: boolean,
+  refunds: readonly RefundDocument[] = [],
 ): Entry[] {
   const actions = (step.interventions ?? []).map((one): Entry => ({
     at: one.at,
@@ -240,7 +249,7 @@ function withActions(
       ...actorOf(one, 'No token on record'),
       Reason: one.why,
       ...(one.paidOutside && { Paid: 'Outside the provider' }),
-      'In addition to': one.inAdditionTo?.join(', '),
+      'In addition to': one.inAdditionTo?.map((id) => refundWords(id, refunds)).join(', '),
     },
   }));
   const rejections = [step.retryRejectedAt ?? []]

@@ -1,10 +1,17 @@
 /** Puts a debt's `next` into words, for the CLI, the console and a document's `warning`. It works out no amount. */
-import type { Debt, Doubt, Next, Overpayment } from '../account/index.ts';
+import type { Debt, Doubt, NamedRefund, Next, Overpayment } from '../account/index.ts';
 import { formatMoney } from '../money.ts';
 import { partialCaptureAdvice } from '../partial-capture.ts';
 
 type NextTo<Do extends Next['do']> = Extract<Next, { do: Do }>;
 type Format = (amount: number) => string;
+
+/** The sentences that depend on who reads them. */
+interface Voice {
+  /** @param checks what to check before a payment. */
+  readonly takenOn: (next: NextTo<'taken-on'>, money: Format, checks: string[]) => string[];
+  readonly olderHold: (who: string) => string;
+}
 
 const NOTHING: Readonly<Record<NextTo<'nothing'>['because'], string>> = {
   paid: 'Pay nothing: the provider has refunded it.',
@@ -15,7 +22,7 @@ const NOTHING: Readonly<Record<NextTo<'nothing'>['because'], string>> = {
 
 export const WAIT = 'Wait: a call may be in flight. If a worker is running, this takes seconds.';
 
-const WAITS: Readonly<Record<NextTo<'wait'>['because'], string>> = {
+const WAITS: Readonly<Record<Exclude<NextTo<'wait'>['because'], 'hold'>, string>> = {
   call: WAIT,
   read: 'Wait: this ends by itself once a worker has read the payment at the provider.',
   pending: "Pay nothing: the provider's refund is pending.",
@@ -34,22 +41,73 @@ const WAYS: Readonly<Record<NextTo<'pay'>['way'], string>> = {
   outside: 'outside the provider',
 };
 
-const DAY = { day: 'numeric', month: 'long', year: 'numeric' } as const;
+const TIME = {
+  day: 'numeric',
+  month: 'long',
+  year: 'numeric',
+  hour: '2-digit',
+  minute: '2-digit',
+  timeZoneName: 'short',
+} as const;
+
+const timeInWords = (at: string): string => new Date(at).toLocaleString('en-GB', TIME);
+
+const TO_ANYONE: Voice = {
+  takenOn: ({ who, amount, at, way }, money, checks) => [
+    ...checks,
+    `${who} took on ${money(amount)} on ${timeInWords(at)}, to pay ${WAYS[way]}. Nobody else pays.`,
+  ],
+  olderHold: (who) => `the older hold of ${who}`,
+};
+
+const TO_RESOLVER: Voice = {
+  ...TO_ANYONE,
+  takenOn: (next, money, checks) => [
+    `You took on ${money(next.amount)} on ${timeInWords(next.at)}.`,
+    ...checks,
+    `${payNow(next, money)}, unless you already have.`,
+    next.who === next.operator
+      ? 'Nobody else pays, even if they share your token.'
+      : 'Nobody else pays.',
+  ],
+};
+
+const WITHOUT_NAMES: Voice = {
+  takenOn: ({ amount, way }, money, checks) => [
+    ...checks,
+    `An operator has taken on ${money(amount)}, to pay ${WAYS[way]}. Nobody else pays.`,
+  ],
+  olderHold: () => 'an older hold',
+};
 
 /** What anyone who looks at the order is told. */
 export const instructionOf = (debt: Debt, currency: string): string =>
-  inWords(debt, currency, (next, money) => {
-    const day = new Date(next.at).toLocaleDateString('en-GB', DAY);
-    return `${next.who} took on ${money(next.amount)} on ${day}, to pay ${WAYS[next.way]}. Nobody else pays.`;
-  });
+  inWords(debt, currency, TO_ANYONE);
 
-/** What the operator of a resolve is told, right after it. */
+/** What the operator of the debt's resolve is told. */
 export const resolverInstructionOf = (debt: Debt, currency: string): string =>
-  inWords(
-    debt,
-    currency,
-    (next, money) => `${payNow(next, money)}, unless you already have. Nobody else pays.`,
-  );
+  inWords(debt, currency, TO_RESOLVER);
+
+interface Naming {
+  readonly namedRefunds?: readonly NamedRefund[];
+}
+
+/** Names refunds, such as "$7.00 (re_3Nx, 9 January 2027 at 14:05 UTC)". */
+export function refundsInWords(
+  { namedRefunds = [] }: Naming,
+  ids: readonly string[],
+  currency: string,
+): string {
+  const nameOf = (id: string): string => {
+    const refund = namedRefunds.find((one) => one.id === id);
+    if (refund === undefined) return id;
+    const { amount, createdAt, unused } = refund;
+    const rest =
+      unused === undefined ? '' : `, of which ${formatMoney(unused, currency)} is unused`;
+    return `${formatMoney(amount, currency)} (${id}, ${timeInWords(createdAt)}${rest})`;
+  };
+  return ids.map(nameOf).join(', ');
+}
 
 /**
  * The instruction without names, which a redaction could not erase from a text.
@@ -66,37 +124,30 @@ export function warningOf(debt: Debt, currency: string): string | undefined {
       next.checkFirst.length === 0 &&
       !('doubt' in next) &&
       (next.do === 'retry' || next.amount === debt.amount));
-  if (isPlain) return undefined;
-  return inWords(
-    debt,
-    currency,
-    ({ amount, way }, money) =>
-      `An operator has taken on ${money(amount)}, to pay ${WAYS[way]}. Nobody else pays.`,
-  );
+  return isPlain ? undefined : inWords(debt, currency, WITHOUT_NAMES);
 }
 
-function inWords(
-  debt: Debt,
-  currency: string,
-  takenOn: (next: NextTo<'taken-on'>, money: Format) => string,
-): string {
+function inWords(debt: Debt, currency: string, voice: Voice): string {
   const { next } = debt;
   const money: Format = (amount) => formatMoney(amount, currency);
+  const checks = checksOf(debt, currency);
   switch (next.do) {
     case 'nothing':
       return nothingWords(debt, next);
     case 'wait':
-      return WAITS[next.because];
+      return next.because === 'hold'
+        ? `Pay nothing in the dashboard yet: that would count for ${voice.olderHold(next.who)}. Wait until that is paid.`
+        : WAITS[next.because];
     case 'retry':
-      return [...checksOf(next), 'Retry it once the cause is fixed.'].join(' ');
+      return [...checks, 'Retry it once the cause is fixed.'].join(' ');
     case 'decide':
-      return [decideWords(debt, next, money), ...checksOf(next)].join(' ');
+      return [decideWords(debt, next, currency), ...checks].join(' ');
     case 'pay':
       if (next.doubt === 'capture') return captureWords(debt, next, currency);
-      return [...checksOf(next), payWords(debt, next, money)].join(' ');
+      return [...checks, payWords(debt, next, money)].join(' ');
     case 'taken-on':
       if (next.doubt === 'capture') return captureWords(debt, next, currency);
-      return [...checksOf(next), takenOn(next, money)].join(' ');
+      return voice.takenOn(next, money, checks).join(' ');
   }
 }
 
@@ -114,18 +165,24 @@ function nothingWords({ refundId, paidBy }: Debt, { because, doubt }: NextTo<'no
     : NOTHING[because];
 }
 
-function checksOf(next: Extract<Next, { checkFirst: unknown }>): string[] {
-  const doubt = 'doubt' in next ? next.doubt : undefined;
-  return [
-    ...(doubt && doubt !== 'capture' ? [DOUBTS[doubt]] : []),
-    ...(next.checkFirst.length > 0 ? [laterRefundsWords(next.checkFirst)] : []),
-  ];
+function checksOf(debt: Debt, currency: string): string[] {
+  const doubt = 'doubt' in debt.next ? debt.next.doubt : undefined;
+  const later = laterRefundsWords(debt, currency);
+  return [...(doubt && doubt !== 'capture' ? [DOUBTS[doubt]] : []), ...(later ? [later] : [])];
 }
 
-export const laterRefundsWords = (ids: readonly string[]): string =>
-  ids.length === 1
-    ? `Check first whether the later refund ${ids.join()} is this money.`
-    : `Check first whether the later refunds ${ids.join(', ')} are this money.`;
+export const checkFirstOf = ({ next }: Debt): readonly string[] =>
+  'checkFirst' in next ? next.checkFirst : [];
+
+/** @returns undefined if no later refund may be this money. */
+export function laterRefundsWords(debt: Debt, currency: string): string | undefined {
+  const ids = checkFirstOf(debt);
+  if (ids.length === 0) return undefined;
+  const refunds = refundsInWords(debt, ids, currency);
+  return ids.length === 1
+    ? `Check first whether the later refund of ${refunds} is this money.`
+    : `Check first whether the later refunds of ${refunds} are this money.`;
+}
 
 function payWords({ state, paidBy }: Debt, next: NextTo<'pay'>, money: Format): string {
   const { amount, way } = next;
@@ -149,19 +206,23 @@ function payWords({ state, paidBy }: Debt, next: NextTo<'pay'>, money: Format): 
     : pay;
 }
 
-const payNow = ({ amount, way, doubt }: NextTo<'pay' | 'taken-on'>, money: Format): string =>
-  doubt
+const payNow = (
+  { amount, way, doubt, checkFirst }: NextTo<'pay' | 'taken-on'>,
+  money: Format,
+): string =>
+  doubt || checkFirst.length > 0
     ? `Then pay what is left of ${money(amount)}, ${WAYS[way]}`
     : `Pay ${money(amount)} now, ${WAYS[way]}`;
 
-function decideWords(debt: Debt, { about }: NextTo<'decide'>, money: Format): string {
-  const { refundId, state, left, amountDue = 0, stop, actions } = debt;
-  const ids = about.join(', ');
+function decideWords(debt: Debt, { about }: NextTo<'decide'>, currency: string): string {
+  const { refundId, state, left, lacking = left, amountDue = 0, stop, actions } = debt;
+  const money: Format = (amount) => formatMoney(amount, currency);
+  const refunds = refundsInWords(debt, stop?.refunds ?? about, currency);
   if (refundId === undefined && state !== 'kept')
-    return `Its refund ${ids} has failed, and a retry sends no second one. Resolve it, and then return ${money(left)} in the provider's dashboard or outside the provider.`;
+    return `Its refund of ${refunds} has failed, and a retry sends no second one. Resolve it, and then return ${money(left)} in the provider's dashboard or outside the provider.`;
   if (state === 'failed' || state === 'kept') {
     return about.length > 0
-      ? `Decide whether ${ids} paid the ${money(left)} of this refund that the customer did not get. Pay nothing until then.`
+      ? `The customer did not get ${money(lacking)} of this refund. Decide whether a later refund has paid that: ${refunds}. Pay nothing until then.`
       : `Ask the operator of the resolve whether they have paid ${money(left)}. If so, resolve it as paid outside the provider once more. If not, pay it with a new refund.`;
   }
   const notOwed = 'If it is not owed, withdraw it.';
@@ -172,20 +233,19 @@ function decideWords(debt: Debt, { about }: NextTo<'decide'>, money: Format): st
     return `${cause}, so it cannot be sent. Resolve it: ${rest}. ${notOwed}`;
   }
   const both = actions.includes('retry')
-    ? `If the customer is owed both, retry it in addition, for ${money(stop.amountInAll)} in all.`
+    ? `If the customer is owed both, retry it in addition, for ${money(stop.amountInAll)} in all on this order.`
     : 'It cannot be sent in addition. If the customer is owed both, resolve it in addition.';
-  return `If ${stop.refunds.join(', ')} is this refund’s money, or a part of it, resolve this refund: ${rest}. ${both} ${notOwed}`;
+  return `Since it was requested, someone has refunded ${refunds} at the provider. If that is this refund’s money, or a part of it, resolve this refund: ${rest}. ${both} ${notOwed}`;
 }
 
 /** Why a customer may be paid twice. */
-export function overpaidWords(
-  { cause, refundId = 'the compensation', payments, amount }: Overpayment,
-  currency: string,
-): string {
-  const [first, ...others] = payments;
+export function overpaidWords(overpayment: Overpayment & Naming, currency: string): string {
+  const { cause, refundId = 'the compensation', payments, amount } = overpayment;
+  const first = refundsInWords(overpayment, payments.slice(0, 1), currency);
+  const others = refundsInWords(overpayment, payments.slice(1), currency);
   const causes: Readonly<Record<Overpayment['cause'], string>> = {
-    'late-call': `The call of ${refundId} has refunded as ${first}, although an operator had withdrawn it or paid it in another way.`,
-    'refund-in-flight': `Someone refunded ${others.join(', ')} at the provider while the call of ${refundId} was on its way, and that call has refunded too.`,
+    'late-call': `The call of ${refundId} has refunded ${first}, although an operator had withdrawn it or paid it in another way.`,
+    'refund-in-flight': `Someone refunded ${others} at the provider while the call of ${refundId} was on its way, and that call has refunded too.`,
     'more-than-charge':
       'With the money that was taken on outside the provider, more than the charge has gone back.',
   };

@@ -224,7 +224,7 @@ function confirmedStatement(order: OrderMoney, refunds: readonly RefundMoney[]):
 function compensationText(steps: readonly PaymentStep[], amount: string): string {
   const payment = paymentOf(steps);
   if (isAuthorization(steps)) {
-    return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the hold`;
+    return `${payment === 'authorized' ? 'Authorized' : 'May have authorized'} ${amount}, release of the authorization`;
   }
   return `${payment === 'charged' ? 'Charged' : 'May have been charged'} ${amount}, refund`;
 }

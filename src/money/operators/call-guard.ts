@@ -3,10 +3,11 @@
  *
  * The guard runs in the worker, because the payment service knows nothing of what operators have decided.
  */
+import { formatMoney, totalOf } from '../../domain/money.ts';
+import type { ReportedRefund } from '../../domain/payment-contract.ts';
 import { FAILURES, HELD_BECAUSE } from '../../domain/failures.ts';
 import { isOnlyAuthorized } from '../../domain/payment-steps.ts';
 import { refundUnder } from '../../domain/payment-view.ts';
-import { whyNotSent } from '../../orders/refund-documents.ts';
 import type { HeldCallStore, MoneyCall } from '../../orders/store/held-calls.ts';
 import { withPayment } from '../../orders/store/order-rows.ts';
 import type { OrderRow } from '../../orders/store/order-rows.ts';
@@ -102,4 +103,11 @@ export function createCallGuard(
     if (updates === undefined) return !isOnlyAuthorized(stored.steps ?? []);
     return (await updates.fresh(stored)).allocation.balance.unrefunded > 0;
   }
+}
+
+/** It stays in the step's `lastError`, so it has no advice that could become wrong. */
+function whyNotSent(stoppedBy: readonly ReportedRefund[], currency: string): string {
+  const amount = formatMoney(totalOf(stoppedBy), currency);
+  const what = stoppedBy.length === 1 ? 'a refund' : 'refunds';
+  return `Not sent: someone has made ${what} of ${amount} at the provider since this one was requested (${stoppedBy.map(({ id }) => id).join(', ')}).`;
 }

@@ -1,4 +1,4 @@
-/** The definition of `attention`, in SQL. Documents, lists, metrics and `doctor` all read it from here. */
+/** The SQL of `attention`, for documents, lists, metrics and `doctor`. */
 import pg from 'pg';
 import type { Attention } from '../../domain/attention.ts';
 import { WORKFLOW_NOTE } from '../../saga/internal/index.ts';
@@ -96,8 +96,8 @@ export const attentionList = (limits: Limits): string => `array(
 
 /**
  * A table with `order_id` and `attention` for each order and each refund that needs an operator. It reads only open
- * rows, cancelled orders that have owed money, and payments with a returned refund or an overpayment. A refund is in it even if
- * its order's row is missing, as it may be after a restore.
+ * rows, cancelled orders that have owed money, payments with a returned refund or an overpayment, and what `checkAccounts` has
+ * stored. A refund is in it even if its order's row is missing, as it may be after a restore.
  */
 export const attentionCases = (limits: Limits): string => `(
   select o.order_id, unnest(${attentionOfOrder(limits)}) as attention from orders o where ${isOpen('o')}
@@ -108,7 +108,9 @@ export const attentionCases = (limits: Limits): string => `(
   union all
   select order_id, 'refund-returned' from order_payments where ${HAS_RETURNED_REFUND}
   union all
-  select order_id, 'overpaid' from order_payments where is_overpaid) cases`;
+  select order_id, 'overpaid' from order_payments where is_overpaid
+  union all
+  select order_id, attention from account_attention) cases`;
 
 /** A saga is overdue if its workflow has stopped, or if its row has not changed for `allowedMs`. A stuck one has no deadline. */
 const valuesOf = (

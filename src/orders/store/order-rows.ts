@@ -15,6 +15,8 @@ import type { CancelCause } from '../../domain/money-gone.ts';
 import type { Order, OrderItem } from '../../domain/order.ts';
 import type { PartialCapture } from '../../domain/partial-capture.ts';
 import { returnedRefundsIn } from '../../domain/payment-view.ts';
+import { rejectedReturnsOf } from '../../domain/rejected-returns.ts';
+import type { RejectedReturn, Return } from '../../domain/rejected-returns.ts';
 import { amountColumns, amountOf } from '../../platform/postgres/amount-columns.ts';
 import type { Limits } from '../../saga/model/index.ts';
 import { columnsOf, toSagaRow } from '../../saga/internal/index.ts';
@@ -25,6 +27,8 @@ import { holdOf } from './held-calls.ts';
 import { MONEY_ACTIONS_OF_ORDER, moneyActionsIn } from './money-action-rows.ts';
 import { DEFAULT_PLAN } from './plan.ts';
 import {
+  isWithdrawn,
+  moneyStepOf,
   PAYMENT_OF_ORDER,
   paymentIn,
   refundIdOf,
@@ -129,6 +133,8 @@ export interface OrderRow extends OrderRequest, Account {
   readonly partialCapture?: PartialCapture | undefined;
   /** The units that are still out: no refund has returned them or is about to. */
   readonly returnable: readonly OrderItem[];
+  /** The part of `returnable` that waits for a restock. */
+  readonly rejectedReturns: readonly RejectedReturn[];
   readonly attention: readonly Attention[];
   readonly cancelledBy: Actor & { readonly cause?: CancelCause };
   /** How long its waiting step may wait in all, if it is `processing` and has one. */
@@ -165,29 +171,43 @@ export const refundsIn = (row: Columns): readonly RefundRow[] =>
 
 /** An order with the money and the units that follow from these refunds and this view. */
 export function withPayment(
-  order: Omit<OrderRow, keyof Account | 'payment' | 'returnable'>,
+  order: Omit<OrderRow, keyof Account | 'payment' | 'returnable' | 'rejectedReturns'>,
   refunds: readonly RefundRow[],
   payment: PaymentRecord | null,
 ): OrderRow {
   const facts = { order, refunds: refunds.map(toOwnRefund), record: payment };
   const account = accountOf(facts, (one) => refundIdOf(order.id, one));
-  const ofPayment = {
+  const returns = returnsIn(refunds, order.input);
+  const rejectedReturns = rejectedReturnsOf(returns, account.failedRefunds, order.moneyActions);
+  const owed = account.debts.filter(({ state }) => state === 'failed').map((one) => one.refundId);
+  const ofAccount = {
     'money-kept': account.money.amountKept > 0,
     'refund-returned': returnedRefundsIn(payment?.view).length > 0,
     overpaid: account.overpaid.length > 0,
+    'refund-owed': owed.length > 0,
+    'restock-due': rejectedReturns.some(({ refundId }) => !owed.includes(refundId)),
   };
   const attention = [
-    ...order.attention.filter((value) => !(value in ofPayment)),
-    ...(Object.keys(ofPayment) as (keyof typeof ofPayment)[]).filter((value) => ofPayment[value]),
-  ];
-  const { items } = order.input;
+    ...order.attention.filter((value) => !(value in ofAccount)),
+    ...(Object.keys(ofAccount) as (keyof typeof ofAccount)[]).filter((value) => ofAccount[value]),
+  ].sort();
   // A rejected refund returns nothing. One that fails later has returned its units all the same.
-  const returned = refunds
-    .filter(({ status, input }) => input.restock && status !== 'cancelled')
-    .flatMap(({ input }) => input.items ?? items);
-  const returnable = order.status === 'confirmed' ? withoutUnits(items, returned) : [];
-  return { ...order, ...account, payment, returnable, attention: attention.sort() };
+  const returned = returns.filter(({ rejectedAt }) => !rejectedAt).flatMap(({ items }) => items);
+  const returnable = order.status === 'confirmed' ? withoutUnits(order.input.items, returned) : [];
+  return { ...order, ...account, payment, returnable, rejectedReturns, attention };
 }
+
+const returnsIn = (refunds: readonly RefundRow[], { items }: Order): Return[] =>
+  refunds
+    .filter(
+      (one) => one.input.restock && !(one.status === 'cancelled' && isWithdrawn(moneyStepOf(one))),
+    )
+    .map(({ id, input, status, createdAt, updatedAt }) => ({
+      refundId: id,
+      items: input.items ?? items,
+      createdAt: new Date(createdAt),
+      rejectedAt: status === 'cancelled' ? new Date(updatedAt) : undefined,
+    }));
 
 /** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */
 export function withoutRefund(

@@ -8,7 +8,7 @@ import { PAYMENT_OF_ORDER, REFUND_COLUMNS, toRefundRow } from './refund-rows.ts'
 import type { RefundRow } from './refund-rows.ts';
 
 /** An operator works through the oldest ones first. */
-const MAX_NEEDING_ATTENTION = 100;
+export const MAX_NEEDING_ATTENTION = 100;
 
 export type RefundStore = ReturnType<typeof createRefundStore>;
 
@@ -32,6 +32,15 @@ export function createRefundStore(pool: pg.Pool) {
     /** @param tenant undefined for all tenants. */
     needingAttention: (tenant: string | undefined) =>
       list(pool, { text: NEEDING_ATTENTION, values: [tenant, MAX_NEEDING_ATTENTION] }),
+
+    /** The oldest orders with `refund-owed` or `restock-due`. @param tenant undefined for all tenants. */
+    owingOrders: async (tenant: string | undefined): Promise<string[]> =>
+      (await pool.query<{ id: string }>(OWING_ORDERS, [tenant, MAX_NEEDING_ATTENTION])).rows.map(
+        ({ id }) => id,
+      ),
+
+    /** Lists the refunds of several orders of any tenant, oldest first. */
+    ofOrders: (orderIds: readonly string[]) => list(pool, { text: OF_ORDERS, values: [orderIds] }),
 
     /**
      * Notes that a refund which the service has made did not reach the customer.
@@ -87,6 +96,13 @@ const COLUMNS = `${REFUND_COLUMNS}, ${PAYMENT_IN_FIRST_ROW}, ${holdOf('o.refund_
 const OF_ORDER = `
   select ${COLUMNS} from order_refunds o where o.tenant = $1 and o.order_id = $2
   ${OLDEST_FIRST}`;
+
+const OF_ORDERS = `select ${COLUMNS} from order_refunds o where o.order_id = any($1) ${OLDEST_FIRST}`;
+
+const OWING_ORDERS = `
+  select order_id as id from orders
+  where order_id = any(array(select order_id from account_attention)) and ($1::text is null or tenant = $1)
+  order by created_at limit $2`;
 
 const LOCK_ORDER = `select from orders where tenant = $1 and order_id = $2 for no key update`;
 

@@ -92,6 +92,21 @@ const CASES: readonly Case[] = [
     fired: { 9: [], 14: ['RefundNeedsOperator'] },
   },
   {
+    what: 'a failed refund stays owed',
+    samples: { [needing('refund-owed')]: gauge(0, 10) },
+    fired: { 23: [], 28: ['RefundOwed'] },
+  },
+  {
+    what: 'the shop replaces a failed refund within ten minutes',
+    samples: { [needing('refund-owed')]: '0x10 1x10 0x40' },
+    fired: { 19: [], 28: [] },
+  },
+  {
+    what: 'the goods of a rejected return are not restocked',
+    samples: { [needing('restock-due')]: gauge(0, 10) },
+    fired: { 23: [], 28: ['RefundOwed'] },
+  },
+  {
     what: 'a cancelled order keeps money',
     samples: { [needing('money-kept')]: gauge(0, 10) },
     fired: { 9: [], 14: ['MoneyKept'] },

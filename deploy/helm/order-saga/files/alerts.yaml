@@ -18,6 +18,15 @@ groups:
           summary: '{{ $value }} orders need an operator: a refund or its restock is stuck, or a bank has returned a refund.'
           runbook: docs/alerts.md#refundneedsoperator
 
+      - alert: RefundOwed
+        # It leaves the shop's own handler of refund.failed time to replace the refund.
+        expr: sum(max by (attention) (order_saga_orders_needing_attention{attention=~"refund-owed|restock-due"})) > 0
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: '{{ $value }} orders need an operator: a failed refund is still owed, or its goods are not restocked.'
+          runbook: docs/alerts.md#refundowed
+
       - alert: MoneyKept
         expr: max(order_saga_orders_needing_attention{attention="money-kept"}) > 0
         for: 1m

@@ -83,10 +83,10 @@ function refundInFlight(
   sent: ReportedRefund,
 ): Sign | undefined {
   const { record, unused, heldParts } = allocation;
-  // A provider may give its times in whole seconds.
+  // A provider may give its times in whole seconds, and one read may show both. Either may then have been first.
   const isEarlier = (one: ReportedRefund): boolean =>
     (Date.parse(one.createdAt) - Date.parse(sent.createdAt) ||
-      knownMsOf(allocation, one) - knownMsOf(allocation, sent)) < 0;
+      knownMsOf(allocation, one) - knownMsOf(allocation, sent)) <= 0;
   const others = dashboardRefundsFor(own, record)
     .filter((one) => isLive(one) && isEarlier(one))
     .map((one) => ({ ...one, amount: (unused.get(one.id) ?? 0) - amountIn(heldParts, one.id) }))

@@ -21,17 +21,32 @@ export interface Debt {
   readonly paidBy: readonly DebtPayment[];
   /** What the customer is still owed. */
   readonly left: number;
+  /** Of a failed refund: what has not reached the customer. If $30 of $45 fails and is repeated, only $15 is `left`. */
+  readonly lacking?: number;
   readonly next: Next;
   readonly actions: readonly DebtAction[];
   /** What `pay-outside` pays. If $10 is stuck and the dashboard shows $7, it is $3. */
   readonly amountDue?: number;
   /** The dashboard refunds that keep its call from being sent. */
   readonly stop?: Stop;
+  /** The refunds whose IDs are in `next` or `stop`, or in `paidBy` before it is closed. */
+  readonly namedRefunds?: readonly NamedRefund[];
+}
+
+export interface NamedRefund {
+  readonly id: string;
+  /** All of it, also if resolves have taken parts. */
+  readonly amount: number;
+  readonly createdAt: string;
+  /** What resolves and decisions have left of a provider's refund, if they have taken any. */
+  readonly unused?: number;
 }
 
 export interface Stop {
   readonly refunds: readonly string[];
-  /** What the customer has after a retry in addition to them: $19, if they have paid $9 of $10. */
+  /** All that the order has refunded or is refunding at the provider, and has paid outside. */
+  readonly amountSoFar: number;
+  /** The same after a retry in addition to them: $19, if they have paid $9 of $10. */
   readonly amountInAll: number;
   /** `amountDue`, if they are other money. */
   readonly amountDue: number;
@@ -69,10 +84,24 @@ export type Next =
       readonly doubt?: Doubt;
     }
   | { readonly do: 'wait'; readonly because: 'call' | 'read' | 'pending' }
+  | { readonly do: 'wait'; readonly because: 'hold'; readonly who: string }
   | ({ readonly do: 'retry' } & Checked)
   | ({ readonly do: 'decide'; readonly about: readonly string[] } & Checked)
   | ({ readonly do: 'pay' } & Payable)
-  | ({ readonly do: 'taken-on'; readonly who: string; readonly at: string } & Payable);
+  | ({ readonly do: 'taken-on' } & Taker & Payable);
+
+interface Taker {
+  readonly who: string;
+  /** The name of their token. */
+  readonly operator?: string;
+  readonly at: string;
+}
+
+export const takerOf = ({ who, operator, at }: Taker): Taker => ({
+  who,
+  ...(operator !== undefined && { operator }),
+  at,
+});
 
 /** Leaves out the payments of nothing. */
 export const paymentsOf = (...payments: readonly DebtPayment[]): DebtPayment[] =>

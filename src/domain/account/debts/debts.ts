@@ -13,6 +13,7 @@ import type { Debt } from './debt.ts';
 import { debtOfFailed } from './failed-debts.ts';
 import type { FailedRefund } from './failed-refunds.ts';
 import type { Drawing } from './instructions.ts';
+import { withNamedRefunds } from './named-refunds.ts';
 import { debtOfPayment } from './payment-debt.ts';
 import { debtOfRefund } from './refund-debts.ts';
 
@@ -44,7 +45,7 @@ export function debtsOf(
       .filter((own) => isListed(order, own))
       .map((own): Claim => ({
         turn: turnOf(allocation, own),
-        debtWith: (budget) => debtOfRefund(allocation, own, budget),
+        debtWith: (budget) => debtOfRefund(allocation, money, own, budget),
       })),
     // A cancelled order's failed refund is a part of its payment's debt.
     ...(order.status === 'confirmed' ? failedRefunds : []).map((one): Claim => ({
@@ -58,7 +59,7 @@ export function debtsOf(
     const drawing = claim.debtWith(Math.max(0, budget));
     if (drawing === undefined) continue;
     const { draws = 0, ...debt } = drawing;
-    debts.set(claim, debt);
+    debts.set(claim, withNamedRefunds(allocation, debt));
     budget -= draws;
   }
   return claims.flatMap((claim) => debts.get(claim) ?? []);

@@ -4,7 +4,7 @@ import type { Allocation } from '../allocation/allocate.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
 import { actionsOn, settlementsOf } from '../facts/order-facts.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
-import { actionsOf, doubtField, paymentsOf } from './debt.ts';
+import { actionsOf, doubtField, paymentsOf, takerOf } from './debt.ts';
 import type { Debt, Next } from './debt.ts';
 import type { FailedRefund } from './failed-refunds.ts';
 import { laterRefunds, paymentsIn } from './instructions.ts';
@@ -15,7 +15,7 @@ export function debtOfFailed(
   failed: FailedRefund,
   budget: number,
 ): Drawing<Debt> {
-  const { refund, refundId, left, disputed, replacedBy, questions } = failed;
+  const { refund, refundId, left, lacking, disputed, replacedBy, questions } = failed;
   const { order, covers, isDisputed } = allocation;
   const cover = covers.refunds.get(refund.id);
   const settled = settlementsOf(order, refundId);
@@ -37,13 +37,14 @@ export function debtOfFailed(
   return {
     ...debt,
     state: 'failed',
+    lacking,
     draws: isClear ? left : 0,
     next:
       isClear && left <= budget
         ? { do: 'pay', amount: left, way: isDisputed ? 'outside' : 'refund', checkFirst }
         : { do: 'decide', about, checkFirst },
     actions: actionsOf({
-      refund: !isDisputed,
+      refund: !isDisputed && about.length === 0,
       'pay-outside': about.length === 0,
       decide: about.length > 0,
       withdraw: true,
@@ -54,9 +55,14 @@ export function debtOfFailed(
   function afterPayment(): Next {
     const last = settled.at(-1);
     if (last) {
-      const { amount, who, at } = last;
-      const doubt = doubtField(termsOf(last)?.isStale && 'read');
-      return { do: 'taken-on', amount, way: 'outside', checkFirst: [], ...doubt, who, at };
+      return {
+        do: 'taken-on',
+        amount: last.amount,
+        way: 'outside',
+        checkFirst: questions.filter(({ amount }) => amount > 0).map(({ id }) => id),
+        ...doubtField(termsOf(last)?.isStale && 'read'),
+        ...takerOf(last),
+      };
     }
     if (failed.isWithdrawn) return { do: 'nothing', because: 'withdrawn' };
     const isTaken = disputed > 0 || (isDisputed && totalOf(paidBy) < refund.amount);

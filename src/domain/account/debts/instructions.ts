@@ -7,7 +7,7 @@ import type { Cover } from '../allocation/resolve-covers.ts';
 import { decidedParts } from '../facts/money-actions.ts';
 import type { Hold, OwnRefund } from '../facts/order-facts.ts';
 import { isPaidOutside, termsOf } from '../facts/resolve-terms.ts';
-import { doubtField, paymentsOf } from './debt.ts';
+import { doubtField, paymentsOf, takerOf } from './debt.ts';
 import type { Debt, DebtPayment, Doubt, Next } from './debt.ts';
 
 /** Adds what an instruction takes from the budget, which debts.ts keeps. */
@@ -44,7 +44,7 @@ export function takenOn(
   } as const;
   // A restore has lost the call's result, or its resolve.
   if (resolve === undefined) return { next: { do: 'pay', doubt: 'call', ...payable }, draws };
-  return { next: { do: 'taken-on', ...payable, who: resolve.who, at: resolve.at }, draws };
+  return { next: { do: 'taken-on', ...payable, ...takerOf(resolve) }, draws };
 }
 
 /**
