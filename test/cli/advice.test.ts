@@ -109,8 +109,8 @@ describe('the CLI’s advice for a stopped order', () => {
 describe('the CLI’s advice after a resolve', () => {
   for (const [state, fields, advice] of [
     ['stuck', {}, /Wait: a call may be in flight/],
-    ['done', {}, /Pay nothing: the provider has refunded it/],
-    ['resolved', {}, /ada took on \S+ on 8 January 2026, to pay as a refund in the provider/],
+    ['done', {}, /^(?!.*(?:Pay |took on))/s],
+    ['resolved', {}, /ada took on \S+ on 8 January 2026 at .*, to pay as a refund in the provider/],
     ['resolved', { outcomeUnknown: true }, /Check the provider first: a call may have refunded it/],
   ] as const) {
     it(`follows the runbook for ${state} ${JSON.stringify(fields)}`, () => {

@@ -85,7 +85,17 @@ const CASES: readonly (readonly [string, () => Story, Record<string, string>])[]
         .dashboardRefund(600)
         .retryInAddition()
         .holdRefund(),
-    { 'own-1': 'taken-on 2000 outside after own-2', 'own-2': 'pay 400 dashboard' },
+    { 'own-1': 'taken-on 2000 outside after own-2 after re_1', 'own-2': 'pay 400 dashboard' },
+  ],
+  [
+    'two holds, of which a dashboard refund would pay the older',
+    () => confirmed().stuckRefund(500).stuckRefund(1_000).holdRefund(2).holdRefund(1),
+    { 'own-1': 'wait hold', 'own-2': 'pay 1000 dashboard' },
+  ],
+  [
+    'a promise that two dashboard refunds may have paid',
+    () => confirmed().stuckRefund(1_000).resolveRefund().dashboardRefund(600).dashboardRefund(400),
+    { 'own-1': 'taken-on 1000 dashboard after re_1 after re_2' },
   ],
   [
     'a hold that a pending refund pays',
@@ -292,10 +302,13 @@ describe('what to do next', () => {
       [
         ['retry', 'resolve', 'pay-outside', 'withdraw'],
         100,
-        { refunds: ['re_1'], amountInAll: 1_900, amountDue: 1_000 },
+        { refunds: ['re_1'], amountSoFar: 900, amountInAll: 1_900, amountDue: 1_000 },
       ],
     );
-    assert.deepEqual([exceeds?.actions, exceeds?.stop?.amountDue], [['resolve', 'withdraw'], 500]);
+    assert.deepEqual(
+      [exceeds?.actions, exceeds?.stop?.amountDue],
+      [['resolve', 'pay-outside', 'withdraw'], 500],
+    );
   });
 
   it('keeps a hold until the pending refund that pays it has succeeded', () => {
@@ -313,13 +326,39 @@ describe('what to do next', () => {
     assert.deepEqual([amountRefunded, amountPending], [400, 600]);
   });
 
+  it('offers no replacement while a later refund may have paid a failed one', () => {
+    const story = confirmed().ownRefund(2_000).refundEnds('failed').ownRefund(2_000);
+
+    const { actions, left, lacking } = story.debt('own-1');
+
+    assert.deepEqual([actions, left, lacking], [['decide', 'withdraw'], 1_000, 2_000]);
+  });
+
+  it('counts a dashboard refund as in flight if one read shows it with the call’s own time', () => {
+    const story = confirmed().refundInFlight(1_000);
+    story.isUnread = true;
+    const [sent, other] = story.callSucceeds().dashboardRefund(1_000).view.providerRefunds;
+    const providerRefunds = [sent!, { ...other!, createdAt: sent!.createdAt }];
+    story.views.push({ ...story.view, providerRefunds });
+
+    const { overpaid } = story.read().account;
+
+    assert.deepEqual(
+      overpaid.map(({ cause, amount }) => [cause, amount]),
+      [['refund-in-flight', 1_000]],
+    );
+  });
+
   it('tells only the operator of a resolve to pay, and names them in no warning', () => {
     const debt = confirmed().stuckRefund(1_000).dashboardRefund(700).payRest().debt('own-1');
 
-    assert.match(resolverInstructionOf(debt, 'USD'), /^Pay \$3\.00 now, outside the provider/);
+    assert.match(
+      resolverInstructionOf(debt, 'USD'),
+      /^You took on \$3\.00 on .*\. Pay \$3\.00 now, outside the provider/,
+    );
     assert.match(
       instructionOf(debt, 'USD'),
-      /^ada took on \$3\.00 on \d+ \w+ 202\d, .* Nobody else pays\.$/,
+      /^ada took on \$3\.00 on \d+ \w+ 202\d at \d\d:\d\d .* Nobody else pays\.$/,
     );
     assert.match(String(warningOf(debt, 'USD')), /^An operator has taken on \$3\.00/);
   });

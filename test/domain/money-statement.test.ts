@@ -89,7 +89,7 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
   ],
   'May have been charged $45.00': [order('processing', 'unknown')],
   'Charged $45.00, refund in progress': [order('compensating', 'done', 'running')],
-  'Authorized $45.00, release of the hold in progress': [
+  'Authorized $45.00, release of the authorization in progress': [
     order('compensating', 'done', 'pending', { capture: 'refused' }),
   ],
   'Charged $45.00, refund needs an operator': [order('needs_attention', 'done', 'stuck')],
@@ -97,7 +97,7 @@ const STATEMENTS: Readonly<Record<string, readonly OrderMoney[]>> = {
     order('needs_attention', 'unknown', 'stuck'),
     order('needs_attention', 'done', 'stuck', { capture: 'unknown' }),
   ],
-  'May have authorized $45.00, release of the hold in progress': [
+  'May have authorized $45.00, release of the authorization in progress': [
     order('compensating', 'unknown', 'running', { capture: 'pending' }),
   ],
   '$45.00 resolved by an operator, outcome unknown: check the provider': [

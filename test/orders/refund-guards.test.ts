@@ -44,7 +44,7 @@ describe('the guards of a refund of an order of 1000', () => {
   beforeEach(() => {
     const input = anOrder({ amountMinor: 1_000, items: [...pens(3), BOOK] });
     const row = { tenant: 'demo', id: input.orderId, input, status: 'confirmed', decision: 'keep' };
-    order = { ...row, attention: [] } as unknown as OrderRow;
+    order = { ...row, attention: [], moneyActions: [] } as unknown as OrderRow;
   });
   after(() => database.drop());
 

@@ -206,13 +206,13 @@ function payWords({ state, paidBy }: Debt, next: NextTo<'pay'>, money: Format): 
     : pay;
 }
 
-const payNow = (
-  { amount, way, doubt, checkFirst }: NextTo<'pay' | 'taken-on'>,
-  money: Format,
-): string =>
-  doubt || checkFirst.length > 0
+/** A hold counts dashboard refunds by itself. What an operator has taken on does not. */
+function payNow(next: NextTo<'pay' | 'taken-on'>, money: Format): string {
+  const { amount, way, doubt, checkFirst } = next;
+  return doubt || (next.do === 'taken-on' && checkFirst.length > 0)
     ? `Then pay what is left of ${money(amount)}, ${WAYS[way]}`
     : `Pay ${money(amount)} now, ${WAYS[way]}`;
+}
 
 function decideWords(debt: Debt, { about }: NextTo<'decide'>, currency: string): string {
   const { refundId, state, left, lacking = left, amountDue = 0, stop, actions } = debt;
