@@ -49,7 +49,6 @@ describe('an order’s account in the console', () => {
       await checkPage(tab.page, 'withdraw');
       await confirm('Withdraw $10.00', 'requested twice');
 
-      await sees(debts(), 'an operator has withdrawn it', 'Check the provider');
       await sees(entries(), 'Operator withdrew: Refund of $10.00', 'Ada', 'requested twice');
       await heal(tab.stack);
       await operate(`refunds/${first}/retry`);

@@ -149,7 +149,7 @@ describe('an order whose money changes at Stripe', () => {
       stripe.deny('refund');
       const { json } = await resolve(`${id}/undo`, 'payment');
 
-      assert.match(String(json['warning']), /^Check the provider first: .* and for a dispute/);
+      assert.match(String(json['warning']), /Check the provider first: .* and for a dispute/);
       await untilOrder(
         id,
         ({ status, steps }) =>
@@ -220,7 +220,10 @@ describe('an order whose money changes at Stripe', () => {
 
     stripe.account.settleRefund(made.id, 'failed');
 
-    await untilOrder(id, (order) => order.attention.length === 0 && order.amountRefunded === 0);
+    await untilOrder(
+      id,
+      (order) => order.attention.join() === 'refund-owed' && order.amountRefunded === 0,
+    );
   });
 
   for (const [how, options] of [

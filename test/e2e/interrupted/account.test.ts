@@ -126,6 +126,7 @@ describe('the account of an order of $45', () => {
         way: 'outside',
         checkFirst: [],
         who: 'ada',
+        operator: 'ops',
         at,
       };
       assert.deepEqual([debt?.next, debt?.actions], [next, []]);
@@ -312,7 +313,7 @@ describe('the account of an order of $45', () => {
 
       await refund.act('retry', { inAdditionTo: stoppedBy }, 409);
 
-      assert.deepEqual(debt?.actions, ['resolve', 'withdraw']);
+      assert.deepEqual(debt?.actions, ['resolve', 'pay-outside', 'withdraw']);
       const found = await stack.get(`/orders?search=${stoppedBy.join()}`);
       assert.deepEqual(found.text.match(/"orderId":"[^"]+"/g), [`"orderId":"${order.orderId}"`]);
     });

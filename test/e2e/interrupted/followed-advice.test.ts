@@ -16,7 +16,7 @@ const SLOW_REFUNDS = { paymentMethod: 'pm_refund_pending' };
 const FAILED = { status: 'failed' };
 const SUCCEEDED = { status: 'succeeded' };
 const payOutside = (amount: string) =>
-  new RegExp(`took on \\${amount} on .*, to pay outside the provider`);
+  new RegExp(`You took on \\${amount} on .*, outside the provider`);
 
 interface State {
   readonly arrange: () => Promise<unknown>;
@@ -219,9 +219,10 @@ describe('an operator who follows the output of status', () => {
   const failedRefund = (amount = 1_000) => [refundOutside(amount), REPLACE, WITHDRAW];
   const HELD_REFUND = [LIFT, refundOutside(1_000), WITHDRAW];
   const DUPLICATE = [both(RETRY_REFUND), RESOLVE_REFUND, both(RESOLVE_REFUND), WITHDRAW];
+  const IS_PAID = [...DUPLICATE.slice(0, -1), both(refundOutside(1_000)), WITHDRAW];
   const PARTLY_PAID = [refundOutside(300), both(refundOutside(1_000)), WITHDRAW];
   const [PAID_BY, OTHER_MONEY] = ['ops decide-refund --paid-by ID', both('ops decide-refund')];
-  const IN_QUESTION = [REPLACE, PAID_BY, OTHER_MONEY, WITHDRAW];
+  const IN_QUESTION = [PAID_BY, OTHER_MONEY, WITHDRAW];
 
   const REFUNDED = { refunded: 3_000, says: /Refunded \$30.00/ };
   const refundedOnly = (dollars: number) => ({
@@ -239,7 +240,7 @@ describe('an operator who follows the output of status', () => {
     'the same, if it can never succeed': {
       arrange: stickCompensation,
       offers: STUCK,
-      follow: runAndRead(outside(3_000), /^Pay \$30.00 now, outside the provider/m),
+      follow: runAndRead(outside(3_000), /^You took on .* Pay \$30.00 now, outside the provider/m),
       refunded: 0,
       says: payOutside('$30.00'),
     },
@@ -288,7 +289,7 @@ describe('an operator who follows the output of status', () => {
       follow: () => run(outside(3_000)),
       refunded: 0,
       // The calls during the pending refund had no result.
-      says: /Check the provider first: .* took on \$30.00/,
+      says: /You took on \$30.00 .* Check the provider first: /,
     },
     'a stuck refund': {
       arrange: stickRefund,
@@ -323,7 +324,7 @@ describe('an operator who follows the output of status', () => {
       offers: stuckRefund(),
       follow: runAndRead(WITHDRAW, /is stored\.\nPay nothing: an operator has withdrawn it\.\n$/),
       refunded: 0,
-      says: /withdraw \(\$10.00\) at \S+ by ops: advised\n +Pay nothing/,
+      says: /withdraw \(\$10.00\) at \S+ by ops: advised/,
     },
     'a stuck refund beside a later one': {
       async arrange() {
@@ -332,17 +333,18 @@ describe('an operator who follows the output of status', () => {
         await cli('refund', orderId, '--amount', '500');
       },
       offers: stuckRefund(),
-      shows: /Check first whether the later refund (REF-\w+)[^]*fixed, unless \1 is this money: /,
+      shows:
+        /Check first whether the later refund of \$5.00 \((REF-\w+), [^]*fixed, unless \1 is this money: /,
       async follow() {
         const all = await cli('ops', 'retry-refund', '--all', '--why', 'fixed');
         assert.match(all.out, new RegExp(`^${orderId} \\S+ skipped. Check first`, 'm'));
-        assert.match(await run(RETRY_REFUND), /also gets the later REF-/);
+        assert.match(await run(RETRY_REFUND), /also gets the later \$5.00 \(REF-/);
       },
       ...refundedOnly(15),
     },
     'a stuck refund that no longer fits': {
       arrange: () => stickDuplicate(2_500),
-      offers: DUPLICATE.slice(1),
+      offers: [...DUPLICATE.slice(1, -1), both(refundOutside(500)), WITHDRAW],
       shows: /It cannot be sent in addition/,
       async follow() {
         assert.match(await run(both(RESOLVE_REFUND)), /^Pay \$5.00 now/m);
@@ -354,7 +356,10 @@ describe('an operator who follows the output of status', () => {
       arrange: failRefund,
       offers: failedRefund(),
       shows: /failure code: expired_or_canceled_card[^]*Replace it with a new refund of \$10.00/,
-      follow: runAndRead(refundOutside(1_000), /^Pay \$10.00 now, outside the provider/m),
+      follow: runAndRead(
+        refundOutside(1_000),
+        /^You took on .* Pay \$10.00 now, outside the provider/m,
+      ),
       refunded: 0,
       says: payOutside('$10.00'),
     },
@@ -363,7 +368,7 @@ describe('an operator who follows the output of status', () => {
       offers: failedRefund(),
       follow: runAndRead(REPLACE, /amount +\$10.00\n +replaces +REF-/),
       refunded: 1_000,
-      says: /other refunds cover it[^]*replaces REF-/,
+      says: /^(?![^]*Pay nothing)[^]*replaces REF-/,
     },
     'a failed refund that is not owed': {
       arrange: failRefund,
@@ -388,14 +393,17 @@ describe('an operator who follows the output of status', () => {
     'a failed refund that a later one has paid in part': {
       arrange: () => failAndRefundAtProvider(600),
       offers: IN_QUESTION,
-      shows: /Decide whether re_\w+ paid the \$10.00[^]*Only if it is still owed: /,
+      shows: /did not get \$10.00 .* Decide whether a later refund has paid that: \$6.00 \(re_/,
       async follow() {
         assert.match(await run(PAID_BY), /Replace it with a new refund of \$4.00/);
         await assertAgreed();
-        assert.match(await run(refundOutside(400)), /^Pay \$4.00 now, outside the provider/m);
+        assert.match(
+          await run(refundOutside(400)),
+          /^You took on .* Pay \$4.00 now, outside the provider/m,
+        );
       },
       refunded: 600,
-      says: /decide \(\$6.00 paid by re_\w+\) at \S+ by ops: advised\n +ops took on \$4.00/,
+      says: /decide \(\$6.00 paid by re_\w+\) at \S+ by ops: advised\n +You took on \$4.00/,
     },
     'a failed refund beside a later one that is other money': {
       arrange: () => failAndRefundAtProvider(1_500),
@@ -409,28 +417,34 @@ describe('an operator who follows the output of status', () => {
     },
     'a possible duplicate, if the customer is owed both': {
       arrange: stickDuplicate,
-      offers: DUPLICATE,
+      offers: IS_PAID,
       shows: /Only if the customer is owed both, \$20.00 in all: npx .* --in-addition-to re_/,
       follow: runAndRead(both(RETRY_REFUND), /: \$20.00 in all/),
       ...refundedOnly(20),
     },
     'a possible duplicate, if it is the same money': {
       arrange: stickDuplicate,
-      offers: DUPLICATE,
+      offers: IS_PAID,
       follow: runAndRead(RESOLVE_REFUND, /^Pay nothing: the provider has refunded it/m),
       ...refundedOnly(10),
     },
     'a stuck refund of which the dashboard has paid a part': {
       arrange: () => stickDuplicate(700),
       offers: [...DUPLICATE.slice(0, -1), ...PARTLY_PAID],
-      follow: runAndRead(refundOutside(300), /^Pay \$3.00 now, outside the provider/m),
+      follow: runAndRead(
+        refundOutside(300),
+        /^You took on .* Pay \$3.00 now, outside the provider/m,
+      ),
       refunded: 700,
       says: payOutside('$3.00'),
     },
     'the same, if that is other money': {
       arrange: () => stickDuplicate(700),
       offers: [...DUPLICATE.slice(0, -1), ...PARTLY_PAID],
-      follow: runAndRead(both(refundOutside(1_000)), /^Pay \$10.00 now, outside the provider/m),
+      follow: runAndRead(
+        both(refundOutside(1_000)),
+        /^You took on .* Pay \$10.00 now, outside the provider/m,
+      ),
       refunded: 700,
       says: payOutside('$10.00'),
     },
@@ -451,7 +465,7 @@ describe('an operator who follows the output of status', () => {
       arrange: keepAfterFailure,
       offers: kept(),
       async follow() {
-        assert.match(await run(RESOLVE), /^Pay \$30.00 now, as a refund in the provider/m);
+        assert.match(await run(RESOLVE), /^You took on .* Pay \$30.00 now, as a refund in the/m);
         await atProvider('refunds', { amount: 3_000 });
       },
       ...REFUNDED,
@@ -525,7 +539,7 @@ describe('an operator who follows the output of status', () => {
       shows: /Pay \$30.00 now, as a refund in the provider's dashboard/,
       follow: () => atProvider('refunds', { amount: 3_000 }),
       refunded: 3_000,
-      says: /Pay nothing: the provider has refunded it/,
+      says: /Refunded \$30.00/,
     },
     'a held compensation, by lifting its hold': {
       arrange: holdCompensation,
@@ -562,7 +576,7 @@ describe('an operator who follows the output of status', () => {
       shows: /held by a resolve at \S+ by ops: in the dashboard/,
       follow: () => run(WITHDRAW),
       refunded: 0,
-      says: /Pay nothing: an operator has withdrawn it/,
+      says: /withdraw \(\$10.00\) at/,
     },
     'a held refund beside a smaller one from the dashboard, if the customer is owed both': {
       arrange: () => holdBesideDashboard(700),
@@ -577,7 +591,7 @@ describe('an operator who follows the output of status', () => {
         await atProvider('refunds', { amount: 1_000, pendingReason: 'processing' });
         await until(async () => (await refunds())[0]?.steps[0]?.hold?.amountDue === 0);
       },
-      offers: [both(LIFT), WITHDRAW],
+      offers: [both(LIFT), both(refundOutside(1_000)), WITHDRAW],
       shows: /Pay nothing: the provider's refund is pending[^]*refund of \$10.00 pending/,
       async follow() {
         await assertAgreed();
@@ -667,8 +681,8 @@ describe('an operator who follows the output of status', () => {
     const withdrawn = await refund();
 
     assert.deepEqual([failed.exitCode, withdrawn.exitCode], [1, 1]);
-    assert.match(failed.err, /use a new key and --replaces REF-/);
-    assert.match(withdrawn.out, /by ops: advised\n +Pay nothing: an operator has withdrawn it/);
+    assert.match(failed.err, /To refund it: npx order-saga refund \S+ --replaces REF-/);
+    assert.match(withdrawn.out, /withdraw \(\$10.00\) at \S+ by ops: advised/);
     assert.doesNotMatch(withdrawn.err, /again|--replaces/);
   });
 });

@@ -153,7 +153,7 @@ describe('a stuck call that returns money of an order of 3000', () => {
       await order.atProvider('refunds', { amount: 800, notify: false });
 
       await assertRefunded(order, [200, 1_000]);
-      assert.match(await order.statusText(), /Pay nothing: the provider has refunded it/);
+      assert.doesNotMatch(await order.statusText(), /Pay |took on/);
     });
 
     it('is lifted only by a retry that says so', async () => {
@@ -248,7 +248,7 @@ describe('a stuck call that returns money of an order of 3000', () => {
       await refund.until('succeeded');
       assert.match(
         await order.statusText(),
-        /took on \$7.00 on .*, to pay outside.*Charged \$30.00, refund of \$7.00 left to an operator, dispute/s,
+        /took on \$7.00 on .* outside.*Charged \$30.00, refund of \$7.00 left to an operator, dispute/s,
       );
       await order.assertAgreed();
 

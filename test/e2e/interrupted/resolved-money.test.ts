@@ -205,7 +205,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       assert.match(await resolve(), /^Pay nothing: .* in a dispute/);
       assert.match(
         (await cli('status', orderId)).out,
-        /Pay nothing: .* in a dispute[^]*Charged \$30.00, dispute/,
+        /^(?![^]*Pay \$)[^]*Charged \$30.00, dispute/,
       );
 
       await atProvider('dispute', { status: 'won' });
@@ -238,7 +238,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       const { json } = await requestRefund(1_000, 'wait=60');
 
-      const says = new RegExp(`Decide whether ${String(json['refundId'])} paid`);
+      const says = new RegExp(`Decide whether .*\\(${String(json['refundId'])}, `);
       assert.match((await cli('list-refunds', orderId)).out, says);
       await assertRefused(says);
     });
@@ -253,7 +253,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
       path = older;
       assert.match(String((await act('resolve')).json['warning']), /The call is held/);
       assert.equal((await refund()).steps[0]?.hold?.amountDue, 1_000);
-      assert.match(await resolve(OUTSIDE), /later refund REF-\w+ is this money. Pay \$10.00 now/);
+      assert.match(
+        await resolve(OUTSIDE),
+        /later refund of .*\(REF-.* is this money. Then pay what is left of \$10.00/,
+      );
 
       assert.equal((await refund()).providerRefundId, undefined);
     });
@@ -280,7 +283,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await until(
         async () => (await refund()).steps[0]?.lastError?.startsWith('Not sent') === true,
       );
-      assert.match((await cli('list-refunds', orderId)).out, /If re_\w+ is this refund’s money/);
+      assert.match(
+        (await cli('list-refunds', orderId)).out,
+        /\(re_\w+, .* If that is this refund’s money/,
+      );
 
       await atProvider('refund-result', FAILED);
 
@@ -391,7 +397,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     await atProvider('refund-result', FAILED);
     await atProvider('refunds', { amount: 2_500, notify: false });
 
-    await assertRefused(/Decide whether re_\w+ paid the \$5.00/);
+    await assertRefused(/did not get \$5.00 .* Decide whether .*\(re_/);
     await assertRefused(/returns no money/, { step: 'restock' });
   });
 
@@ -470,10 +476,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       await resolve(OUTSIDE);
 
-      assert.match(
-        await statusText(),
-        /ops took on \$30.00 .*outside the provider. Nobody else pays/,
-      );
+      assert.match(await statusText(), /took on \$30.00 .*outside the provider.* Nobody else pays/);
       assert.equal(await auditDifferences(), '');
     });
 
@@ -494,7 +497,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await atProvider('dispute', { amount: 500 });
       await until(async () => /paid outside.*the \$25.00 that is left/.test(await statusText()));
 
-      assert.match(await resolve(OUTSIDE), /^Pay \$25.00 now, outside/);
+      assert.match(await resolve(OUTSIDE), /Pay \$25.00 now, outside/);
 
       assert.match(
         await statusText(),
@@ -534,7 +537,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
       await place(SOLD_OUT, REJECTS);
       await atProvider('dispute', { amount: 1_000, status: 'lost' });
 
-      assert.match(await resolve(OUTSIDE), /^Pay \$20.00 now, outside/);
+      assert.match(await resolve(OUTSIDE), /Pay \$20.00 now, outside/);
 
       await assertExplained();
     });
