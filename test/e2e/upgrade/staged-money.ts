@@ -414,7 +414,15 @@ export async function assertFollows(
   orderId: string,
 ): Promise<void> {
   assert.deepEqual(await shown(system, orderId, beforeUpgrade), beforeUpgrade.shows);
+  await until(() => isListedIfNeeded(system, orderId));
   await play(system, orderId, afterUpgrade);
+}
+
+/** A debt from before the upgrade reaches the queue without a change to its order. */
+async function isListedIfNeeded(system: System, orderId: string): Promise<boolean> {
+  const attention = (await system.get(`/orders/${orderId}`)).json['attention'] as string[];
+  const { text } = await system.get(`/orders?attention=true&q=${orderId}`);
+  return text.includes(orderId) === attention.length > 0;
 }
 
 async function play(system: System, orderId: string, phase: Phase): Promise<void> {
