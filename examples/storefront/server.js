@@ -24,6 +24,8 @@ const stripe = env.STRIPE_PUBLISHABLE_KEY && {
   },
 };
 
+const PAUSED = 'We are not taking orders right now. Your bag is saved, so please try again later.';
+
 /** The orders that the warehouse packs. A real shop keeps them in its database. */
 const parcels = new Set();
 
@@ -55,9 +57,11 @@ async function checkout({ key, cart, total, paymentMethod, isOld }, { origin }) 
     const earlier = isTaken && (await placedWith(key));
     if (earlier) return earlier;
     // After any other error an order may exist, so the page must keep its key.
-    if (!['validation-failed', 'card-data-refused'].includes(error.type) || error.outcomeUnknown)
-      throw error;
-    return rejected(error.message);
+    const isRejected = ['validation-failed', 'card-data-refused', 'orders-paused'].includes(
+      error.type,
+    );
+    if (!isRejected || error.outcomeUnknown) throw error;
+    return rejected(error.type === 'orders-paused' ? PAUSED : error.message);
   }
 }
 

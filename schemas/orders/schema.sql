@@ -17,6 +17,17 @@ CREATE TABLE account_checks (
 );
 CREATE INDEX account_checks_order_id ON account_checks (order_id);
 
+-- See 0041.
+CREATE TABLE checkout_pause (
+  is_only_row boolean NOT NULL DEFAULT true,
+  who         text NOT NULL,
+  operator    text NOT NULL,
+  why         text NOT NULL,
+  since       timestamp with time zone NOT NULL DEFAULT now(),
+  CONSTRAINT checkout_pause_pkey PRIMARY KEY (is_only_row),
+  CONSTRAINT checkout_pause_is_only_row_check CHECK (is_only_row)
+);
+
 -- See 0001, 0018.
 CREATE TABLE claims (
   tenant          text NOT NULL,

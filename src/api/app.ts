@@ -11,6 +11,7 @@ import { enforcePolicies } from './hooks/route-policy.ts';
 import { documented } from './openapi/document.ts';
 import { toProblem } from './problems.ts';
 import { addCallerRoute } from './routes/caller.ts';
+import { addCheckoutRoutes } from './routes/checkout.ts';
 import { addCodecRoutes } from './routes/codec.ts';
 import { addConsoleServiceRoutes } from './routes/console-services.ts';
 import { addConsoleRoutes } from './routes/console.ts';
@@ -54,6 +55,7 @@ const ROUTES: readonly ((app: HttpApp, context: RouteContext) => void)[] = [
   addWebhookRoutes,
   addWebhookDeliveryRoutes,
   addCallerRoute,
+  addCheckoutRoutes,
   addCodecRoutes,
   addConsoleRoutes,
   addConsoleServiceRoutes,

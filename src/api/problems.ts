@@ -140,6 +140,12 @@ export const API_PROBLEMS = problemTypes({
     title: 'The rate limit is exceeded',
     detail: 'Repeat the request with the same key after the time in Retry-After.',
   },
+  'orders-paused': {
+    status: 503,
+    title: 'An operator has paused the checkout',
+    detail:
+      'This request has stored and charged nothing. Keep the key, and repeat the request with it later.',
+  },
   'engine-unavailable': {
     status: 503,
     title: 'Temporal is unavailable',

@@ -4,6 +4,7 @@ import { BEFORE_RESOLVE } from '../client/advice.ts';
 import { STEPS_WITH_COMPENSATION } from '../workflows/order-saga.ts';
 import type { StepName } from '../workflows/order-saga.ts';
 import { addAuditCommand } from './audit/command.ts';
+import { addCheckoutCommands } from './checkout.ts';
 import { withJson } from './command.ts';
 import type { Run } from './command.ts';
 import { EXIT_CODES_HELP } from './exit-codes.ts';
@@ -73,6 +74,7 @@ ${EXIT_CODES_HELP}`,
       ),
     );
 
+  addCheckoutCommands(program, run);
   addStockCommands(program, run);
 
   const ops = program

@@ -163,6 +163,8 @@ function unknown({ method, idempotencyKey }: Call<unknown>): string {
 /** Whether the API has rejected the request, so that a repeat would not help. */
 export function isRejection(response: ApiResponse): boolean {
   const { status, headers, json, redirected } = response;
+  // A pause lasts until an operator ends it, and the customer should not wait for that.
+  if (status === 503 && slugOf(json) === 'orders-paused') return true;
   // A redirect can drop the token or turn a write into a GET, so the API may have rejected another request.
   if (redirected && ![409, 422].includes(status)) return false;
   if (problemOf(response) === undefined || status >= 500 || [408, 429].includes(status))

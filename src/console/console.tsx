@@ -1,15 +1,16 @@
 /** The support console: its frame, and which page it shows. */
 import { render } from 'preact';
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { AttentionCount, AttentionPage, useAttention } from './attention.tsx';
+import { PauseForm, PauseNotice, useCheckout } from './checkout.tsx';
 import { Failure } from './labels.tsx';
 import { OrderList } from './order-list.tsx';
 import { OrderPage } from './order/order-page.tsx';
 import { Playground } from './playground/playground.tsx';
 import { LINKS, useRoute } from './route.ts';
 import { API_BASE, shopOf } from './shop.ts';
-import { callerText, TokenForm, tokenOf, useSession } from './tokens.tsx';
+import { callerText, canOperateAll, TokenForm, tokenOf, useSession } from './tokens.tsx';
 import type { Tokens } from './tokens.tsx';
 import { keepTextsTranslatable } from './translatable.ts';
 
@@ -55,6 +56,16 @@ function Pages({ tokens }: { readonly tokens: Tokens }) {
   const route = useRoute();
   const attention = useAttention(tokenOf(tokens));
   const hasPlayground = usePlayground();
+  const checkout = useCheckout(tokens.operator);
+  const { pause, warning } = checkout.data ?? {};
+  const [isPausing, setPausing] = useState(false);
+  const canPause = canOperateAll(tokens) && !pause;
+  // A colleague may pause first.
+  useLayoutEffect(() => setPausing(false), [canPause]);
+  const onSwitched = (): void => {
+    setPausing(false);
+    checkout.reload();
+  };
   const view = route.page === 'order' ? route.orderId : route.page;
   useEffect(() => {
     scrollTo(0, 0);
@@ -81,7 +92,22 @@ function Pages({ tokens }: { readonly tokens: Tokens }) {
           tokens.tenant !== '' &&
           !tokens.caller.readOnly &&
           tab(LINKS.playground(), route.page === 'playground', 'Playground')}
+        {canPause && (
+          <button type="button" aria-expanded={isPausing} onClick={() => setPausing(!isPausing)}>
+            Pause checkout
+          </button>
+        )}
       </nav>
+      {canPause && isPausing && <PauseForm token={tokens.operator} onDone={onSwitched} />}
+      {pause && (
+        <PauseNotice
+          pause={pause}
+          warning={warning}
+          canResume={canOperateAll(tokens)}
+          token={tokens.operator}
+          onDone={onSwitched}
+        />
+      )}
       {route.page === 'orders' && <OrderList tokens={tokens} query={route.query} />}
       {route.page === 'order' && (
         <OrderPage key={route.orderId} orderId={route.orderId} tokens={tokens} />

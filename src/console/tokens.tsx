@@ -37,8 +37,8 @@ export const tokenOf = ({ tenant, operator }: Entered): string => operator || te
 export const canOperate = ({ caller }: Tokens): boolean =>
   caller.kind === 'operator' && !caller.readOnly;
 
-/** A fault affects all tenants. */
-export const canSetFaults = (tokens: Tokens): boolean =>
+/** Whether the token can do what affects all tenants, such as a pause or a fault. */
+export const canOperateAll = (tokens: Tokens): boolean =>
   canOperate(tokens) && tokens.caller.tenant === null;
 
 export interface Session {

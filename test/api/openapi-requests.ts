@@ -21,6 +21,7 @@ export const BODIES: Readonly<Record<string, object>> = {
   withdrawRefund: { why: 'test' },
   decideRefund: { why: 'test', paidBy: ['re_1'] },
   acknowledgeOrder: { why: 'test' },
+  pauseCheckout: { why: 'test' },
   createWebhookEndpoint: { url: 'http://127.0.0.1/' },
   updateWebhookEndpoint: { status: 'enabled' },
   recoverWebhookEndpoint: { since: '2026-01-31' },

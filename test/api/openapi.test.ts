@@ -106,6 +106,7 @@ describe('/openapi.json', () => {
     const expected = ({ operationId, path, tags }: Operation): string[] => {
       if (tags?.includes('server')) return [];
       if (/\/(?:retry|resolve|withdraw|decide|acknowledge)$/.test(path)) return ['operator'];
+      if (path.startsWith('/checkout')) return ['operator'];
       const isForTenants = operationId === 'placeOrder' || path.startsWith('/webhook-endpoints');
       return isForTenants ? ['bearer'] : ['bearer', 'operator'];
     };
@@ -393,6 +394,10 @@ describe('/openapi.json', () => {
           }
         },
         'engine-unavailable': async () => (await withoutTemporal())['placeOrder']!,
+        'orders-paused': async () => {
+          await send('pauseCheckout');
+          return send('placeOrder').finally(() => send('resumeCheckout'));
+        },
         'payment-expired': () =>
           withSettings({ PAYMENT_ACTION_TIMEOUT_SECONDS: '1' }, async (other) => {
             const post = { key: randomUUID(), body: { ...A_BODY, paymentMethod: 'pm_pending' } };
@@ -523,6 +528,10 @@ describe('/openapi.json', () => {
         ...refundProblems('resolveRefund'),
         'paid-outside-refused': () =>
           sendBody('resolveRefund', { step: 'restock', why: 'test', paidOutside: true }),
+      },
+      readCheckout: { forbidden: () => send('readCheckout', { headers: as('token-a') }) },
+      pauseCheckout: {
+        'card-data-refused': () => sendBody('pauseCheckout', { why: '4242 4242 4242 4242' }),
       },
       readStartup: { 'not-ready': () => withoutPostgres('readStartup') },
       readReadiness: { 'not-ready': () => withoutPostgres('readReadiness') },

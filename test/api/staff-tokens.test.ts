@@ -31,7 +31,7 @@ const HOLDERS: readonly Holder[] = [
 
 // Stated here and not read from the policies, so that a wrong declaration fails.
 const POSTS_THAT_ONLY_READ = ['/codec/decode'];
-const OF_ALL_TENANTS = /^\/(?:codec|desk\/faults)/;
+const OF_ALL_TENANTS = /^\/(?:codec|desk\/faults|checkout\/)/;
 const WITH_ORDER_QUERY = ['/desk/ledgers', '/desk/faults/release'];
 const namesOrder = (url: string): boolean =>
   url.includes(':orderId') || WITH_ORDER_QUERY.includes(url);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { defineSearchAttributeKey } from '@temporalio/common';
+import { createFailingOrdersMetric } from '../../src/api/orders/outage-metrics.ts';
 import type { Check } from '../../src/cli/doctor/check.ts';
 import type { OrderDocument } from '../../src/orders/documents.ts';
 import { ROOT } from '../support/build.ts';
@@ -14,6 +15,7 @@ import type { Behavior, ShopServices } from '../support/shop-services.ts';
 import { startStack } from '../support/stack.ts';
 import type { RunningStack } from '../support/stack.ts';
 import { until } from '../support/until.ts';
+import { metricsAt } from '../support/wire.ts';
 import { startReceiver, withStatus } from '../webhooks/support.ts';
 import { command, jsonOf } from './command.ts';
 
@@ -56,6 +58,7 @@ describe('doctor and cancel --all, on a whole stack,', function () {
     until(async () => (await read(orderId)).steps.some((one) => pattern.test(one.lastError ?? '')));
   const failCharges = (status: number) =>
     stack.payment.faults([{ operation: 'charge', fault: 'error-before', status }]);
+  const failingOrders = () => createFailingOrdersMetric(stack.ordersPool)();
   const checksOf = async (prefix: string): Promise<Check[]> =>
     (jsonOf(await run('doctor', '--json'))['checks'] as Check[]).filter(({ name }) =>
       name.startsWith(prefix),
@@ -70,6 +73,9 @@ describe('doctor and cancel --all, on a whole stack,', function () {
     await untilError(waiting, /503/);
 
     await until(async () => (await checksOf('calls'))[0]?.state === 'fail');
+    await until(async () =>
+      /^order_saga_failing_orders\{step="payment"\} 4$/m.test(await metricsAt(stack.env['PORT'])),
+    );
     const found = await run('doctor');
     const [recipe = ''] = blocksOf(RUNBOOK);
     await openShell(stack.env, {
@@ -97,6 +103,7 @@ describe('doctor and cancel --all, on a whole stack,', function () {
     await Promise.all([untilWaiting(review), untilError(down, /returned 5/)]);
 
     const [check] = await checksOf('calls');
+    assert.match(await failingOrders(), /\{step="custom#points"\} 1$/m);
     const ran = await run('cancel', '--all', 'custom#points', '--yes', '--json');
 
     assert.equal(check?.name, 'calls of custom#points');
@@ -110,6 +117,7 @@ describe('doctor and cancel --all, on a whole stack,', function () {
     await until(async () => (await read(orderId)).steps.some((one) => one.compensationLastError));
 
     const [check] = await checksOf('calls');
+    assert.match(await failingOrders(), /\{step="payment"\} 0$/m);
     const ran = await run('cancel', '--all', 'payment', '--yes', '--json');
     await heal(stack);
 

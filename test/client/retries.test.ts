@@ -104,6 +104,22 @@ describe('the client’s writes', () => {
     ]);
   });
 
+  it('throw at once during a pause, with an unknown outcome only after a lost response', async () => {
+    const { status, slug, detail } = ALL_PROBLEMS.get('orders-paused')!;
+    const paused = problem(status, slug, { detail }, { 'retry-after': '120' });
+    const [first, later] = [await stub(paused), await stub(dropped, paused)];
+    const options = { ...KEY, timeoutMs: Infinity };
+
+    await assert.rejects(first.shop.orders.place(BODY, options), {
+      ...KEY,
+      type: slug,
+      outcomeUnknown: false,
+      message: /Keep the key/,
+    });
+    await assert.rejects(later.shop.orders.place(BODY, options), { ...UNKNOWN, type: slug });
+    assert.deepEqual([first.received.length, later.received.length], [1, 2]);
+  });
+
   it('do not take the response to a proxy’s redirect for a rejection', async () => {
     const moved = json(302, {}, { location: '/sign-in' });
     const { shop, received } = await stub(moved, problem(404, 'not-found'), CONFIRMED);

@@ -76,6 +76,9 @@ describe('the examples of the OpenAPI document', () => {
     for (const id of ['updateWebhookEndpoint', 'recoverWebhookEndpoint'])
       await execute(id, { endpointId }, out.trim());
 
+    await execute('pauseCheckout');
+    await stack.send('/checkout/resume', { token: 'ops-token' });
+
     assert.deepEqual([...unsent], []);
   });
 

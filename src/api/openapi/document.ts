@@ -31,7 +31,10 @@ const DOCUMENT: Partial<OpenAPIV3_1.Document> = {
   servers: [{ url: '/' }],
   tags: [
     { name: 'orders', description: 'Place, read, cancel and refund orders.' },
-    { name: 'operators', description: 'Retry or resolve stuck compensations and refunds.' },
+    {
+      name: 'operators',
+      description: 'Retry or resolve stuck compensations and refunds, and pause the checkout.',
+    },
     { name: 'webhooks', description: 'Signed events about orders and refunds.' },
     { name: 'events', description: 'The requests that a webhook endpoint receives.' },
     {

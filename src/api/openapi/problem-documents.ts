@@ -44,6 +44,7 @@ const PROBLEM_HEADERS: Readonly<Record<string, readonly Header[]>> = {
   overloaded: ['Retry-After'],
   'not-ready': ['Retry-After'],
   'store-unavailable': ['Retry-After'],
+  'orders-paused': ['Retry-After'],
   'engine-unavailable': ['Location?', 'Retry-After'],
 };
 

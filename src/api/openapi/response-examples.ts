@@ -191,6 +191,9 @@ const EXAMPLES: Readonly<Record<string, object>> = {
   WebhookDeliveryPage: { deliveries: [DELIVERY], nextCursor: null },
   WebhookRecovery: { queued: 3 },
   Caller: { kind: 'tenant', name: 'demo', tenant: 'demo', readOnly: false },
+  Checkout: {
+    pause: { who: 'grace', operator: 'ops', why: 'the inventory is down', since: STARTED_AT },
+  },
   Health: { status: 'alive' },
   Startup: { status: 'started' },
   Readiness: { status: 'ready', checks: [{ name: 'postgres', ok: true, detail: 'reachable' }] },

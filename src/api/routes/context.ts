@@ -4,6 +4,7 @@ import type pg from 'pg';
 import { bindOrders } from '../../orders/bind-orders.ts';
 import { bindRefunds } from '../../orders/bind-refunds.ts';
 import { bindMoney } from '../../money/bind-money.ts';
+import { readPause } from '../../orders/store/checkout.ts';
 import { createOrderReader } from '../../orders/store/orders.ts';
 import { createRefundStore } from '../../orders/store/refunds.ts';
 import { createClientStore } from '../../platform/tokens/client-store.ts';
@@ -15,6 +16,7 @@ import { createAuthentication } from '../hooks/auth.ts';
 import { publicAddresses } from '../hooks/public-url.ts';
 import { createRateLimits } from '../hooks/rate-limits.ts';
 import { createStoredTokens } from '../hooks/stored-tokens.ts';
+import { createPauseWatch } from '../orders/pause-watch.ts';
 import { createReadOrder } from '../orders/read-order.ts';
 
 export interface ApiDependencies {
@@ -61,6 +63,7 @@ export function createRouteContext(dependencies: ApiDependencies) {
     orders,
     reader,
     readOrder: createReadOrder(authentication, reader),
+    pauseWatch: createPauseWatch(async () => (await readPause(pool)) !== undefined),
     refunds,
     refundStore,
     mirror,

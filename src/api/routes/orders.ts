@@ -8,6 +8,7 @@ import { isPaymentPending } from '../../orders/steps.ts';
 import { PRIVATE_FIELDS } from '../../orders/store/order-rows.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { readIdempotencyKey } from '../../platform/http/idempotency-key.ts';
+import { Problem } from '../../platform/http/problem.ts';
 import { rejectCardData } from '../hooks/reject-card-data.ts';
 import { component } from '../openapi/components.ts';
 import { AFTER_READ, jsonResponse, linksTo, orderResponse } from '../openapi/responses.ts';
@@ -15,7 +16,7 @@ import { createDefaultsCheck } from '../orders/order-defaults.ts';
 import { orderOf } from '../orders/order-input.ts';
 import { exceededLimit, FIELDS_WITH_DEFAULTS } from '../orders/order-limits.ts';
 import type { OrderRules } from '../orders/order-limits.ts';
-import { invalid } from '../problems.ts';
+import { API_PROBLEMS, invalid } from '../problems.ts';
 import { NoQuery, OrderParams } from '../schemas/common.ts';
 import { OrderResponse } from '../schemas/documents.ts';
 import { isShopId, requireDistinctSkus } from '../schemas/items.ts';
@@ -39,9 +40,21 @@ const PlacedOrder = component(
 /** The problems that an order can end with. */
 const OUTCOME_SLUGS = [...new Set(Object.values(OUTCOME_PROBLEMS).map(({ slug }) => slug))];
 
+/** As `admit`, this runs only for a key without a record or an order, and rolls its insert back. */
+const rejectAsPaused = (): Promise<never> =>
+  Promise.reject(new Problem(API_PROBLEMS['orders-paused'], { headers: { 'retry-after': '120' } }));
+
 /** `POST /orders` and `GET /orders/{orderId}`. */
 export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
-  const { authentication, orders, readOrder, documents, payments, config: rules } = context;
+  const {
+    authentication,
+    orders,
+    readOrder,
+    documents,
+    payments,
+    pauseWatch,
+    config: rules,
+  } = context;
   const hasDefaults = createDefaultsCheck(rules);
   // Asks early, so that the demo's first order does not depend on the payment service being up.
   app.addHook('onListen', (done) => {
@@ -81,6 +94,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
           'idempotency-key-taken',
           'request-in-progress',
           'engine-unavailable',
+          'orders-paused',
           ...OUTCOME_SLUGS,
         ],
       },
@@ -98,6 +112,7 @@ export function addOrderRoutes(app: HttpApp, context: RouteContext): void {
       // INTERNALS.md, follows this call to Temporal, to the services and back.
       return reply.startOnce(orders, inputOf, {
         columns: PRIVATE_FIELDS.toColumns(body),
+        ...((await pauseWatch.isPaused()) && { admit: rejectAsPaused }),
         whileWaiting: async (order) => (isPaymentPending(order) ? payments.actionOf(order) : {}),
       });
     },

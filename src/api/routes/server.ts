@@ -2,19 +2,23 @@ import type { HttpApp } from '../../platform/http/app.ts';
 import { addProblemRoutes } from '../../platform/http/problem-routes.ts';
 import { addMetricsRoute } from '../../platform/metrics/route.ts';
 import { createOpenOrderMetrics } from '../orders/open-order-metrics.ts';
+import { createFailingOrdersMetric, createPauseMetric } from '../orders/outage-metrics.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { ALL_PROBLEMS } from '../problems.ts';
 import { ProblemTypeResponse } from '../schemas/documents.ts';
 import type { RouteContext } from './context.ts';
 
 /** `GET /metrics` and `GET /problems/{slug}`. Their handlers are in `platform`, because other servers use them too. */
-export function addServerRoutes(app: HttpApp, { config, reader, metrics }: RouteContext): void {
+export function addServerRoutes(app: HttpApp, context: RouteContext): void {
+  const { config, pool, reader, metrics } = context;
   addMetricsRoute(
     app,
     {
       token: config.metricsToken,
       sources: [
         createOpenOrderMetrics(reader, config.payments.capabilities.includes('changes')),
+        createPauseMetric(pool),
+        createFailingOrdersMetric(pool),
         ...(metrics ? [metrics] : []),
       ],
     },

@@ -15,6 +15,7 @@ import { attentionChecks } from './attention-checks.ts';
 import { callChecks } from './call-checks.ts';
 import { fail, warn } from './check.ts';
 import type { Check } from './check.ts';
+import { checkoutCheck } from './checkout-check.ts';
 import { openDatabases } from './databases.ts';
 import { inventoryCheck } from './inventory-checks.ts';
 import { ledgerChecks } from './ledger-checks.ts';
@@ -55,6 +56,7 @@ export async function doctor(
       ...postgresChecks(databases),
       encodingChecks(databases),
       ...spaceChecks(databases),
+      checkoutCheck(databases),
       callChecks(databases),
       ...attentionChecks(config, databases),
       unpaidResolveCheck(config, databases),

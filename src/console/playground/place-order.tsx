@@ -8,7 +8,7 @@ import { useSessionState } from '../session-state.ts';
 import { Failure } from '../labels.tsx';
 import { LINKS } from '../route.ts';
 import { pressOnce, SendButton } from '../send-button.tsx';
-import { canSetFaults } from '../tokens.tsx';
+import { canOperateAll } from '../tokens.tsx';
 import type { Tokens } from '../tokens.tsx';
 import { EXPERIMENTS } from './experiments.ts';
 import { isOpenAfter, isSame, placeOrder, placingOf, post, postAll, prepare } from './placing.ts';
@@ -25,7 +25,7 @@ export function PlaceOrder({ tokens }: { readonly tokens: Tokens }) {
   const form = useRef<HTMLFormElement>(null);
   const [last, keep] = useSessionState<Sent | undefined>('order-desk-sent', undefined);
   const [first] = useState({ ...FIRST_ORDER, ...last?.body });
-  const hasFaults = canSetFaults(tokens);
+  const hasFaults = canOperateAll(tokens);
   const offered = EXPERIMENTS.filter(({ fault }) => hasFaults || fault === undefined);
   const [chosenId, choose] = useState(last?.experiment.id);
   const experiment = offered.find(({ id }) => id === chosenId) ?? EXPERIMENTS[0];

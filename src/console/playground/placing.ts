@@ -42,8 +42,8 @@ export interface Sent extends Placing {
   readonly isOpen: boolean;
 }
 
-/** The API returns these before it reads the key, so they say nothing about an earlier attempt. */
-const NOT_ADMITTED: readonly number[] = [401, 403, 408, 429];
+/** These say nothing about an earlier attempt, which may still arrive. The only definite 503 is that of a pause. */
+const NOT_ADMITTED: readonly number[] = [401, 403, 408, 429, 503];
 
 /** Whether it is still unknown, after these responses, if the order was placed. */
 export const isOpenAfter = (results: readonly Result[], wasOpen: boolean): boolean =>
@@ -118,7 +118,9 @@ export async function post(
       orderId,
       isProblem,
       isDefinite:
-        !isUnknown && (status < 500 || json['final'] === true) && slug !== 'request-in-progress',
+        !isUnknown &&
+        (status < 500 || json['final'] === true || slug === 'orders-paused') &&
+        slug !== 'request-in-progress',
     };
   } catch {
     return {

@@ -6,7 +6,7 @@ import { OrderPage } from '../order/order-page.tsx';
 import { Card } from '../order/order-sections.tsx';
 import { SendButton } from '../send-button.tsx';
 import { shopOf } from '../shop.ts';
-import { canSetFaults, tokenOf } from '../tokens.tsx';
+import { canOperateAll, tokenOf } from '../tokens.tsx';
 import type { Tokens } from '../tokens.tsx';
 import { usePolled } from '../use-polled.ts';
 import { clearFaults } from './experiments.ts';
@@ -119,7 +119,7 @@ function Services({ orderId, tokens }: OrderProps) {
           )}
         </tbody>
       </table>
-      {canSetFaults(tokens) && (
+      {canOperateAll(tokens) && (
         <div class="buttons">
           <SendButton isOff={false} onPress={clear}>
             Clear faults and release held calls

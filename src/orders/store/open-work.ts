@@ -1,7 +1,8 @@
-/** What `doctor` reads of the open orders of all tenants. */
+/** What `doctor` and the metrics read of the open orders of all tenants. */
 import type pg from 'pg';
 import { failingCallsOf } from '../../domain/failing-calls.ts';
 import type { FailingCall } from '../../domain/failing-calls.ts';
+import type { Queryable } from '../../util/queryable.ts';
 import { notedStepsOf } from '../steps.ts';
 import type { NotedRow } from '../steps.ts';
 import { isOpen } from './attention.ts';
@@ -24,8 +25,8 @@ export interface FailingOrder extends FailingCall {
 }
 
 /** Each failing call, oldest order first. */
-export async function readFailingCalls(pool: pg.Pool): Promise<readonly FailingOrder[]> {
-  const { rows } = await pool.query<NotedRow>(WITH_NOTED_ERROR);
+export async function readFailingCalls(db: Queryable): Promise<readonly FailingOrder[]> {
+  const { rows } = await db.query<NotedRow>(WITH_NOTED_ERROR);
   return rows.flatMap((row) =>
     failingCallsOf(row.status, notedStepsOf(row)).map((call) => ({ ...call, orderId: row.id })),
   );

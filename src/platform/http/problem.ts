@@ -52,7 +52,7 @@ export function problemBody(problem: Problem, requestId: string): string {
 }
 
 export function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {
-  countProblem(problem.type);
+  countProblem(reply, problem.type);
   return (
     reply
       .code(problem.type.status)

@@ -49,6 +49,9 @@ const RUNS = ofReconciler('temporal_activity_execution_latency_seconds_count');
 const COMPLETED_RUNS = ofReconciler('temporal_workflow_completed_total');
 const FAILED_RUNS = ofReconciler('temporal_workflow_failed_total');
 const OPEN = 'order_saga_open_orders{status="processing"}';
+const FAILING = 'order_saga_failing_orders{step="payment"}';
+const PAUSED = 'order_saga_paused_seconds{who="ada",operator="ops"}';
+const PAUSED_REQUESTS = requests(503).replace('}', ',slug="orders-paused"}');
 const STUCK = needing('compensation-stuck');
 const UNAVAILABLE = 'order_saga_orders_ended_total{reason="payment-unavailable"}';
 const OVERLOADED = 'order_saga_problems_total{slug="overloaded"}';
@@ -194,6 +197,52 @@ const CASES: readonly Case[] = [
       [attempts('unknown')]: counter([0, 10], [1, 1], [0, 49]),
     },
     fired: { 59: [] },
+  },
+  {
+    what: 'a busy shop’s service is down for five minutes',
+    samples: {
+      [attempts('done')]: counter([60, 10], [0, 5], [60, 45]),
+      [attempts('unknown')]: counter([0, 10], [20, 5], [0, 45]),
+      [FAILING]: '0x9 5x4 0x44',
+    },
+    fired: { 10: [], 12: ['StepFails'], 59: ['StepFails'] },
+  },
+  {
+    what: 'four orders fail until their deadline in a quiet hour',
+    samples: { [attempts('done')]: NOTHING, [FAILING]: '0x9 4x4 0x44' },
+    fired: { 59: [] },
+  },
+  {
+    what: 'many orders are failing at one scrape only',
+    samples: { [attempts('done')]: NOTHING, [FAILING]: '0x9 50 0x48' },
+    fired: { 59: [] },
+  },
+  {
+    what: 'many orders are failing, but others get past the step',
+    samples: { [FAILING]: gauge(50) },
+    fired: { 59: [] },
+  },
+  {
+    what: 'orders are charged, and then fail at the inventory',
+    samples: { [FAILING.replace('payment', 'inventory')]: '0x9 21x4 0x44' },
+    fired: { 10: [], 11: ['StepFails'] },
+  },
+  {
+    what: 'the checkout stays paused',
+    samples: {
+      [PAUSED]: counter([0, 10], [60, 50]),
+      [requests(201)]: counter([60, 10], [0, 50]),
+      [PAUSED_REQUESTS]: counter([0, 10], [60, 50]),
+    },
+    fired: { 39: [], 40: ['CheckoutPaused'], 59: ['CheckoutPaused'] },
+  },
+  {
+    what: 'one read in fifty fails during a pause that rejects many orders',
+    samples: {
+      [PAUSED_REQUESTS]: counter([6_000, HOUR]),
+      [requests(503)]: counter([0, 10], [1.2, 50]),
+    },
+    fired: { 13: [], 22: ['ApiFails'] },
   },
   {
     what: 'orders fail at their step deadline',

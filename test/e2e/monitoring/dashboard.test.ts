@@ -231,6 +231,10 @@ async function seriesOfEachKindOfOrder(stack: RunningStack): Promise<readonly Se
   assert.equal((await stack.post({ ...ORDER, amount: 2_000 }, { key })).status, 409);
   assert.equal((await stack.post(SOLD_OUT)).status, 422);
   assert.equal((await stack.post({ ...ORDER, paymentMethod: 'pm_declined' })).status, 402);
+  await stack.send('/checkout/pause', { token: 'ops-token', body: { why: 'test' } });
+  const paused = await stack.post(ORDER);
+  await stack.send('/checkout/resume', { token: 'ops-token' });
+  assert.equal(paused.status, 503);
   await stack.payment.faults([{ operation: 'refund', fault: 'error-before', status: 400 }]);
   try {
     const headers = { prefer: 'respond-async' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { load } from '../../faults/load.ts';
-import { assertBoughtOnce, ORDER, SOLD_OUT } from '../../faults/orders.ts';
+import { assertBoughtOnce, ORDER, SOLD_OUT, WAIT } from '../../faults/orders.ts';
 import type { Program } from '../../faults/program.ts';
 import { startRig } from '../../faults/rig.ts';
 import type { Rig } from '../../faults/rig.ts';
@@ -50,6 +50,21 @@ describe('a rolling deploy from the last release', function () {
         await assertOneOrder(starter, SOLD_OUT, 422, ['charge', 'refund']);
       }
     }));
+
+  it('warns that the old API ignores a pause', async () => {
+    const { json } = await current.send('/checkout/pause', {
+      token: 'ops-token',
+      body: { why: 'test' },
+    });
+    const statuses = [
+      (await old.post(ORDER, { headers: WAIT })).status,
+      (await current.post(ORDER)).status,
+    ];
+    await current.send('/checkout/resume', { token: 'ops-token' });
+
+    assert.deepEqual(statuses, [201, 503]);
+    assert.equal(String(json['warning']).match(/"order-saga api /g)?.length, 1);
+  });
 
   for (const [first, second] of [
     ['old', 'new'],

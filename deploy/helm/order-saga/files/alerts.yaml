@@ -117,6 +117,25 @@ groups:
           summary: 'No order gets past the {{ $labels.step }} step.'
           runbook: docs/alerts.md#servicefails
 
+      - alert: StepFails
+        # In a busy shop, this pages before STEP_DEADLINE_MS cancels the first orders. Keep the window at two scrapes or more.
+        expr: >-
+          max by (step) (order_saga_failing_orders) >= 5
+          unless sum by (step)
+          (rate(order_saga_step_duration_seconds_count{direction="forward",result=~"done|refused|pending"}[2m])) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $value }} orders are failing at the {{ $labels.step }} step, and none gets past it.'
+          runbook: docs/alerts.md#stepfails
+
+      - alert: CheckoutPaused
+        expr: max by (who) (order_saga_paused_seconds) > 1800
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.who }} paused the checkout {{ $value | humanizeDuration }} ago, and it still takes no orders.'
+          runbook: docs/alerts.md#checkoutpaused
+
       - alert: StepsWaitForLimit
         # The histogram's bounds are 10, 100 and 1000 s. A step leaves the queue after STEP_DEADLINE_MS, and joins it again.
         # So if that deadline is 100 s or less, compare with 10.
@@ -142,8 +161,8 @@ groups:
       - alert: ApiFails
         # 502 is an order's outcome, which ServiceUnavailable covers. A restart stays below 1%.
         expr: >-
-          sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*",status=~"5..",status!="502"}[5m]))
-          / sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*"}[5m])) > 0.01
+          sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*",status=~"5..",status!="502",slug!="orders-paused"}[5m]))
+          / sum(rate(order_saga_http_request_duration_seconds_count{route=~"/orders.*",slug!="orders-paused"}[5m])) > 0.01
         for: 5m
         labels: { severity: page }
         annotations:
