@@ -28,12 +28,17 @@ export const RefundSchema = Type.Object({
   createdAt: Time,
 });
 
+/** When the provider took a dispute's money from the shop's balance. */
+const WithdrawalSchema = Type.Object({ disputeId: Text, createdAt: Time });
+
 export const DisputeSchema = Type.Object({
   id: Text,
   /** One of Stripe's, such as `needs_response`, `won` or `lost`. */
   status: Text,
   amount: Amount,
   reason: Text,
+  /** Those of all of the payment's disputes, which are reported as one. */
+  withdrawals: Type.Optional(Type.Array(WithdrawalSchema)),
 });
 
 /** What the capability `changes` adds to `GET /charges/{chargeKey}`. */
@@ -85,10 +90,21 @@ export type Derived<Schema extends Type.TObject, Fields> = Readonly<
 
 export type ReportedRefund = Readonly<Omit<Static<typeof RefundSchema>, 'origin'>>;
 
-export type OrderDispute = Derived<typeof DisputeSchema, { reason: string | null }>;
+export type DisputeWithdrawal = Readonly<Static<typeof WithdrawalSchema>>;
+
+export type OrderDispute = Omit<
+  Derived<typeof DisputeSchema, { reason: string | null }>,
+  'withdrawals'
+>;
 
 /** What an order stores of its payment. */
 export type PaymentView = Derived<
   typeof MoneySchema,
-  { state: string; providerRefunds: readonly ReportedRefund[]; dispute: OrderDispute | null }
+  {
+    state: string;
+    providerRefunds: readonly ReportedRefund[];
+    dispute: OrderDispute | null;
+    /** They are outside `dispute`, because a trigger takes any change of that for a new state. */
+    disputeWithdrawals?: readonly DisputeWithdrawal[];
+  }
 >;

@@ -168,7 +168,9 @@ export const MovementSchema = Type.Object({
   providerId: Type.Optional(
     text('The provider’s ID of the payment, refund or dispute, once the order knows it.'),
   ),
-  providerAt: Type.Optional(time('When the provider says that the refund was made.')),
+  providerAt: Type.Optional(
+    time('When the provider says that the refund was made, or that a new dispute took its money.'),
+  ),
   origin: Type.Optional(
     word(REFUND_ORIGINS, 'Of a refund: `provider` means that it was made there.'),
   ),

@@ -297,6 +297,22 @@ describe('an order whose money changes at Stripe', () => {
     assert.equal((await refund(id, { amount: 1 })).status, 201);
   });
 
+  it('dates a dispute by its balance transaction, also if only the poll finds that', async () => {
+    const id = await place(IN_STOCK);
+    const opened = stripe.account.dispute(intentOf(id));
+    await eventOf(id, 'order.disputed');
+    const { dispute } = await read(id);
+    const dateOfDispute = async () =>
+      ((await stack.get(`/orders/${id}/movements`)).json['movements'] as Movement[])[1]?.providerAt;
+    sendWebhooks({ copies: () => 0 });
+
+    stripe.account.withdraw(opened, opened.created - 60);
+
+    await until(async () => (await dateOfDispute()) !== undefined);
+    assert.equal(await dateOfDispute(), new Date((opened.created - 60) * 1000).toISOString());
+    assert.deepEqual((await read(id)).dispute, dispute);
+  });
+
   it('has a net of 0 if Stripe gives back the refunded part of a lost dispute', async () => {
     const from = new Date().toISOString();
     const id = await place({ ...IN_STOCK, amount: 10_000 });

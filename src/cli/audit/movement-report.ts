@@ -13,6 +13,7 @@ import { CALL_TIMEOUT_MS } from '../service-json.ts';
 import { USES } from '../used-settings.ts';
 import { openCsv } from './csv.ts';
 import type { CsvColumns, CsvFile } from './csv.ts';
+import { refundIdsOf } from './movement-refunds.ts';
 import { createMovementTotals } from './movement-totals.ts';
 import { PROGRESS_MS, scopeInWords, scopeOf } from './options.ts';
 import type { AuditOptions } from './options.ts';
@@ -90,5 +91,6 @@ function columnsIn(timeZone: string | undefined): CsvColumns<Row> {
     provider_id: ({ providerId }) => providerId,
     currency: ({ order }) => order.input.currency,
     amount: ({ amount }) => amount,
+    refund_id: (row) => refundIdsOf(row, row.order).join(' '),
   };
 }

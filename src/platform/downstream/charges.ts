@@ -142,6 +142,12 @@ export function paymentViewOf(body: Body): PaymentView | undefined {
       amount: dispute.amount,
       reason: dispute.reason ?? null,
     },
+    ...(dispute?.withdrawals && {
+      disputeWithdrawals: dispute.withdrawals.map(({ disputeId, createdAt }) => ({
+        disputeId,
+        createdAt: new Date(createdAt).toISOString(),
+      })),
+    }),
   };
 }
 

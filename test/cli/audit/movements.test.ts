@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'csv-parse/sync';
+import type { AnyRefund } from '../../../src/domain/account/index.ts';
 import { createMovementStore } from '../../../src/orders/store/movement-store.ts';
+import { refundIdOf } from '../../../src/orders/store/refund-rows.ts';
 import { migrate } from '../../../src/platform/postgres/migrate.ts';
 import { insertOrderRows } from '../../support/bulk-orders.ts';
 import { temporaryFolder } from '../../support/cleanup.ts';
@@ -111,6 +113,7 @@ describe('audit --movements', () => {
       provider_id: 're_1',
       currency: 'EUR',
       amount: '-400',
+      refund_id: refundIdOf(orderId, refund('failed') as AnyRefund),
     });
     const none = { charge: 0, refund: 0, 'refund-failed': 0, dispute: 0, 'dispute-returned': 0 };
     assert.deepEqual(jsonOf(february)['totals'], [
@@ -139,6 +142,26 @@ describe('audit --movements', () => {
       'dispute-returned 600 dp_1',
       'dispute -300 dp_2',
     ]);
+  });
+
+  it('gives the provider’s date only to the first sum that each dispute has taken', async () => {
+    const orderId = await place('2020-01-20T00:00:00Z');
+    const disputeWithdrawals = [
+      { disputeId: 'dp_2', createdAt: '2020-03-01T00:00:00.000Z' },
+      { disputeId: 'dp_1', createdAt: '2020-02-01T00:00:00.000Z' },
+    ];
+
+    await read(orderId, dispute('dp_1', 'warning_needs_response', 600));
+    await read(orderId, dispute('dp_1', 'needs_response', 600));
+    await read(orderId, dispute('dp_1', 'needs_response', 700));
+    await read(orderId, dispute('dp_1', 'won', 700));
+    await read(orderId, { ...dispute('dp_2', 'lost', 300), disputeWithdrawals });
+
+    const { rows } = await exported(...UNTIL_TODAY);
+    assert.deepEqual(
+      rows.map(({ amount, provider_date: date = '' }) => `${amount} ${date.slice(0, 10)}`),
+      ['-600 2020-02-01', '-100 ', '700 ', '-300 2020-03-01'],
+    );
   });
 
   it('dates the disputes that were stored before its migration', async () => {
@@ -296,7 +319,7 @@ describe('audit --movements', () => {
     assert.equal((await exported(...JANUARY)).rows[0]?.['reference'], `'=1+1;'@A1`);
     assert.equal(
       (await exported(...FEBRUARY)).text,
-      '\ufeffdate,provider_date,order_id,reference,kind,provider_id,currency,amount\r\n',
+      '\ufeffdate,provider_date,order_id,reference,kind,provider_id,currency,amount,refund_id\r\n',
     );
   });
 

@@ -117,12 +117,12 @@ describe('the disputes of a payment of 1000', () => {
 
   it('exceed the charge with a resolution only if Stripe has withdrawn it', async () => {
     await service.refund(order, 300);
-    const { balance_transactions: withdrawals } = resolve(1000);
+    const resolution = resolve(1000);
     assert.equal(await reported(), 'lost 700, refunded 300');
     refundOutside(700);
     assert.equal(await reported(), 'prevented 1000, refunded 1000');
 
-    withdrawals.push({ amount: -1000 });
+    stripe.account.withdraw(resolution);
     assert.equal(await reported(), 'lost 1000, refunded 1000');
   });
 
@@ -147,12 +147,27 @@ describe('the disputes of a payment of 1000', () => {
     it(what, async () => {
       if (refunded > 0) await service.refund(order, refunded);
       const opened = dispute(status, 1000);
-      opened.balance_transactions.push({ amount: -1000 });
+      stripe.account.withdraw(opened);
       for (const [amount, rate] of credits) stripe.account.reinstate(opened, amount, rate);
 
       assert.equal(await reported(), `${status} ${expected}, refunded ${refunded}`);
     });
   }
+
+  it('each have the time of their withdrawal, which an inquiry lacks', async () => {
+    const [won, open] = [dispute('won', 600), dispute('needs_response', 300)];
+    dispute('warning_needs_response', 100);
+    stripe.account.withdraw(won, Date.parse('2030-01-31T23:00Z') / 1000);
+    stripe.account.reinstate(won, 600);
+    stripe.account.withdraw(open, Date.parse('2030-03-01T08:00Z') / 1000);
+
+    const { withdrawals } = (await service.read(order))['dispute'] as { withdrawals: unknown };
+
+    assert.deepEqual(withdrawals, [
+      { disputeId: open.id, createdAt: '2030-03-01T08:00:00.000Z' },
+      { disputeId: won.id, createdAt: '2030-01-31T23:00:00.000Z' },
+    ]);
+  });
 
   it('keep a lost one after a later one is won', async () => {
     dispute('lost', 1000);

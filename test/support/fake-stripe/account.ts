@@ -235,6 +235,7 @@ export function createAccount(world: {
     dispute,
     disputes: disputes.all,
     disputeOf: disputes.of,
+    withdraw: disputes.withdraw,
     reinstate: disputes.reinstate,
     profile: () => ({ id: 'acct_fake', object: 'account', charges_enabled: fault === undefined }),
     /**

@@ -11,6 +11,12 @@ export type DisputeStatus =
   | 'lost'
   | 'prevented';
 
+interface BalanceTransaction {
+  readonly amount: number;
+  readonly created: number;
+  readonly exchange_rate?: number;
+}
+
 export interface Dispute {
   readonly id: string;
   readonly object: 'dispute';
@@ -22,7 +28,7 @@ export interface Dispute {
   readonly reason: string;
   readonly metadata: Readonly<Record<string, string>>;
   readonly payment_method_details: { readonly card: { readonly case_type: string } };
-  readonly balance_transactions: { readonly amount: number; readonly exchange_rate?: number }[];
+  readonly balance_transactions: BalanceTransaction[];
   status: DisputeStatus;
   is_charge_refundable: boolean;
 }
@@ -36,9 +42,15 @@ export function createDisputes(emit: (type: string, subject: Subject) => void) {
   return {
     all: (): Dispute[] => [...all],
     of: (intentId: string): Dispute | undefined => byIntent.get(intentId),
+    /** Debits the shop with the disputed amount. @param created in seconds. */
+    withdraw(dispute: Dispute, created = dispute.created): void {
+      dispute.balance_transactions.push({ amount: -dispute.amount, created });
+      emit('charge.dispute.funds_withdrawn', dispute);
+    },
     /** Credits the shop, in the currency of its balance. */
     reinstate(dispute: Dispute, amount: number, rate?: number): void {
-      dispute.balance_transactions.push({ amount, ...(rate && { exchange_rate: rate }) });
+      const { created } = dispute;
+      dispute.balance_transactions.push({ amount, created, ...(rate && { exchange_rate: rate }) });
       emit('charge.dispute.funds_reinstated', dispute);
     },
     /** Opens the dispute, or moves the payment's newest one to the status. */

@@ -20,7 +20,7 @@ export interface Movement {
   readonly amount: number;
   /** The provider's ID of the payment, the refund or the dispute, once the order knows it. */
   readonly providerId?: string;
-  /** When the provider says that a refund was made. */
+  /** When the provider says that a refund was made, or that a new dispute took its money. */
   readonly providerAt?: string;
   /** Of a refund: `provider` if someone has made it there, such as in Stripe's Dashboard. */
   readonly origin?: (typeof REFUND_ORIGINS)[number];

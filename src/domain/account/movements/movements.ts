@@ -3,7 +3,7 @@
  * A refund that is pending in January and succeeds in February belongs to February.
  */
 import { amountDisputed, rulesOutRefunds } from '../../dispute.ts';
-import type { OrderDispute } from '../../payment-contract.ts';
+import type { DisputeWithdrawal, OrderDispute } from '../../payment-contract.ts';
 import { isKnownCharged, paymentStepOf } from '../../payment-steps.ts';
 import { promisedOutside } from '../allocation/outside-payments.ts';
 import { wasRefunded } from '../facts/older-data.ts';
@@ -44,7 +44,7 @@ export function movementsOf(
   return [
     ...(charge ? [charge] : []),
     ...refundMovements(order, refunds, record, charge?.amount ?? 0),
-    ...disputeMovements(disputes),
+    ...withWithdrawalTimes(disputeMovements(disputes), record?.view.disputeWithdrawals),
     ...outside,
   ]
     .filter(({ amount }) => amount !== 0)
@@ -100,4 +100,17 @@ const disputeMovements = (changes: readonly DisputeChange[]): Booked[] =>
       amount,
       ...(!mayBeAnother && { providerId: (isReturn ? before : change).id }),
     };
+  });
+
+/** Dates the first sum that each dispute has taken. A later one under the same ID may be another dispute's. */
+const withWithdrawalTimes = (
+  movements: readonly Booked[],
+  withdrawals: readonly DisputeWithdrawal[] = [],
+): Booked[] =>
+  movements.map((one) => {
+    const first = movements.find(
+      (other) => other.providerId === one.providerId && other.amount < 0,
+    );
+    const withdrawal = withdrawals.find(({ disputeId }) => disputeId === one.providerId);
+    return one === first && withdrawal ? { ...one, providerAt: withdrawal.createdAt } : one;
   });

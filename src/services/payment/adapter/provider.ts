@@ -70,6 +70,8 @@ export interface Dispute {
   readonly status: string;
   readonly amount: number;
   readonly reason: string;
+  /** When each of the payment's disputes took its money from the balance, in ISO 8601. `audit --movements` shows it. */
+  readonly withdrawals?: { readonly disputeId: string; readonly createdAt: string }[];
 }
 
 /** Says that a payment's refunds or dispute have changed, or that it has settled. */

@@ -12,6 +12,7 @@ const EVENT_TYPES = [
   'charge.dispute.created',
   'charge.dispute.updated',
   'charge.dispute.closed',
+  'charge.dispute.funds_withdrawn',
   'charge.dispute.funds_reinstated',
 ];
 /** The ways in which a pending payment settles. */

@@ -1,6 +1,7 @@
 /** Reports a payment's disputes as one, whose status and amount say what they have taken besides the refunds. */
 import type Stripe from 'stripe';
 import { rulesOutRefunds } from '../../../domain/dispute.ts';
+import type { DisputeWithdrawal } from '../../../domain/payment-contract.ts';
 import type { Dispute } from '../adapter/provider.ts';
 import { ifOffered, itemsOf, pageAfter } from './lists.ts';
 import { refundKeyOf, toDispute } from './objects.ts';
@@ -26,11 +27,23 @@ export async function readDispute(
   return combine(countResolutions(withoutReinstated(disputes, charged, listed), charged, listed));
 }
 
+/** The SDK passes on whatever JSON it gets. */
+const transactionsOf = (dispute: Partial<Stripe.Dispute>): readonly Stripe.BalanceTransaction[] =>
+  dispute.balance_transactions ?? [];
+
+/** An inquiry withdraws nothing until it becomes a chargeback, so the dispute's own `created` would be too early. */
+function withdrawalOf(dispute: Stripe.Dispute): DisputeWithdrawal | [] {
+  const times = transactionsOf(dispute)
+    .filter(({ amount }) => amount < 0)
+    .map(({ created }) => created);
+  if (times.length === 0) return [];
+  return { disputeId: dispute.id, createdAt: new Date(Math.min(...times) * 1000).toISOString() };
+}
+
 /** What Stripe has given back of a lost dispute, in the dispute's currency. Each transaction has the rate of its own day. */
 function reinstatedOf(dispute: Stripe.Dispute): number {
   if (dispute.status !== 'lost') return 0;
-  // The SDK passes on whatever JSON it gets.
-  return ((dispute as Partial<Stripe.Dispute>).balance_transactions ?? [])
+  return transactionsOf(dispute)
     .filter(({ amount }) => amount > 0)
     .reduce((sum, { amount, exchange_rate: rate }) => sum + Math.ceil(amount / (rate ?? 1)), 0);
 }
@@ -92,7 +105,12 @@ function combine(newestFirst: readonly Stripe.Dispute[]): Dispute | undefined {
   const withdrawn = newestFirst.filter(rulesOutRefunds);
   const candidates = withdrawn.length > 0 ? withdrawn : newestFirst;
   const shown = candidates.find(isOpen) ?? candidates[0];
-  return shown && toDispute({ ...shown, amount: sumOf(withdrawn) || shown.amount });
+  if (shown === undefined) return undefined;
+  const withdrawals = newestFirst.flatMap(withdrawalOf);
+  return {
+    ...toDispute({ ...shown, amount: sumOf(withdrawn) || shown.amount }),
+    ...(withdrawals.length > 0 && { withdrawals }),
+  };
 }
 
 const isOpen = ({ status }: Stripe.Dispute): boolean =>
