@@ -45,7 +45,7 @@ export const API_PROBLEMS = problemTypes({
     status: 409,
     title: 'The order can no longer be cancelled',
     detail:
-      'The order is confirmed. To return its money, refund it with POST /orders/{orderId}/refunds.',
+      'The order is confirmed. To return its money, refund it with POST /orders/{orderId}/refunds. If it has not shipped, stop its parcel first: see docs/after-checkout.md#cancel-before-shipping.',
   },
   'order-not-finished': {
     status: 409,

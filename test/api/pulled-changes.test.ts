@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import type pg from 'pg';
 import { OrderSaga } from '../../src/client/index.ts';
 import { command, jsonOf } from '../cli/command.ts';
 import { openRecipes } from '../support/after-checkout.ts';
 import type { Recipes } from '../support/after-checkout.ts';
+import { until } from '../support/until.ts';
 import { insertOrder, insertRefund } from '../webhooks/support.ts';
 import { startApi } from './stack.ts';
 import type { ApiStack } from './stack.ts';
@@ -162,6 +164,63 @@ describe('the manual’s recipe for pulling changes', () => {
       const sql = 'select items from shipments where order_id = $1';
       assert.deepEqual((await api.database.pool.query(sql, [orderId])).rows, [{ items: books(2) }]);
     });
+
+    it('has one winner in each of 200 races of a cancel with a pick', async () => {
+      const { pool } = api.database;
+      const [cancels, wasPicked]: [Promise<boolean>[], boolean[]] = [[], []];
+      const orderIds = await Promise.all(Array.from({ length: 200 }, order));
+
+      for (const [n, orderId] of orderIds.entries()) {
+        await pool.query(`insert into shipments values ($1, $2)`, [
+          orderId,
+          JSON.stringify(books(2)),
+        ]);
+        const atWrite: PromiseWithResolvers<void> = Promise.withResolvers();
+        const mayWrite: PromiseWithResolvers<void> = Promise.withResolvers();
+        const query = async (sql: string, values: unknown[]) => {
+          atWrite.resolve();
+          await mayWrite.promise;
+          return pool.query(sql, values);
+        };
+        cancels.push(recipes.cancelUnshipped(shop, { query } as pg.Pool, orderId));
+        await atWrite.promise;
+        mayWrite.resolve();
+        // They take turns to send their statement first.
+        if (n % 2 === 0) await mayWrite.promise;
+        wasPicked.push(orderId in (await recipes.pick()));
+      }
+
+      const wasCancelled = await Promise.all(cancels);
+      const read = await Promise.all(orderIds.map((orderId) => shop.orders.get(orderId)));
+      assert.deepEqual(
+        read.map(({ refundable, returnable }, n) => [wasCancelled[n], refundable, returnable]),
+        wasPicked.map((isShipped) => (isShipped ? [false, 1_000, books(2)] : [true, 0, []])),
+      );
+    });
+
+    for (const [end, isCancelled] of [
+      ['commit', false],
+      ['rollback', true],
+    ] as const) {
+      it(`makes a cancel wait for the ${end} of a pick`, async () => {
+        const { pool } = api.database;
+        const orderId = await order();
+        await pull();
+        const warehouse = await pool.connect();
+        await warehouse.query('begin');
+        await recipes.pick(warehouse);
+
+        const cancel = recipes.cancelUnshipped(shop, pool, orderId);
+        const waiting = `select from pg_stat_activity where wait_event = 'transactionid' and datname = current_database()`;
+        await until(async () => (await pool.query(waiting)).rowCount === 1);
+        await warehouse.query(end);
+        warehouse.release();
+
+        assert.equal(await cancel, isCancelled);
+        assert.equal((await recipes.pick())[orderId], undefined);
+        assert.equal((await shop.orders.get(orderId)).refundable, isCancelled ? 0 : 1_000);
+      });
+    }
 
     it('skips a run while an earlier one is still reading', async () => {
       const orderId = await order();

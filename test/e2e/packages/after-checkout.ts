@@ -26,7 +26,7 @@ export function itRunsTheJobsAfterCheckout(app: () => { folder: string; url: str
     await Promise.all([database?.drop(), project?.remove()]);
   });
 
-  it('ships, sends emails and closes the month as its manual says', async () => {
+  it('ships, cancels, sends emails, writes invoices and closes the month as its manual says', async () => {
     const { folder, url } = app();
     [project, database] = await Promise.all([createProject(), createDatabase('inventory')]);
     const { pool } = database;
@@ -36,7 +36,10 @@ export function itRunsTheJobsAfterCheckout(app: () => { folder: string; url: str
     let secret = '';
     receiver = await serveOnLoopback(({ headers }, body, response) => {
       void verifyWebhook(body, headers, secret)
-        .then((event) => recipes.queueEmail(event, pool))
+        .then(async (event) => {
+          await recipes.writeInvoice(event, shop, pool);
+          await recipes.queueEmail(event, pool);
+        })
         .then(() => response.end());
     });
     const body = { url: receiver.url };
@@ -55,11 +58,12 @@ export function itRunsTheJobsAfterCheckout(app: () => { folder: string; url: str
     await place('cy', mugs(1));
     await recipes.pullOrders(shop, pool);
     await shop.orders.refund(halved, { amount: 1_000, restock: true, items: mugs(1) }, options);
-    await shop.orders.refund(refunded, { amount: 'all' }, options);
     await recipes.pullOrders(shop, pool);
+    assert.equal(await recipes.cancelUnshipped(shop, pool, refunded), true);
 
     const picked = await recipes.pick();
     assert.deepEqual([picked[halved], picked[refunded]], [mugs(1), undefined]);
+    assert.equal(await recipes.cancelUnshipped(shop, pool, halved), false);
     const emails = async () =>
       (await pool.query<{ line: string }>(EMAILS)).rows.map(({ line }) => line);
     await until(async () => (await emails()).length >= 5);
@@ -70,14 +74,21 @@ export function itRunsTheJobsAfterCheckout(app: () => { folder: string; url: str
       'bob: We have sent your refund.',
       'cy: We could not complete your order. Any payment is on its way back.',
     ]);
+    const movements = await euroMovements(recipes, folder);
     assert.deepEqual(
-      await euroMovements(recipes, folder),
+      movements.map(({ amount }) => Number(amount)),
       [-2_000, -2_000, -1_000, 2_000, 2_000, 2_000],
+    );
+    assert.deepEqual(
+      (await pool.query(CREDITS)).rows,
+      movements.flatMap(({ refund_id, amount }) => (refund_id ? { refund_id, amount } : [])),
     );
   });
 }
 
 const EMAILS = `select user_id || ': ' || message as line from emails order by user_id, message`;
+
+const CREDITS = `select refund_id, -credit_notes.amount as amount from credit_notes join invoices using (order_id) order by 2`;
 
 async function installClient({ folder, install }: Project): Promise<typeof Client> {
   await install(await packCurrent('client', folder));
@@ -86,7 +97,10 @@ async function installClient({ folder, install }: Project): Promise<typeof Clien
 }
 
 /** Runs the page's command for a period that reaches from its January into the future. */
-async function euroMovements({ closeTheMonth }: Recipes, folder: string): Promise<number[]> {
+async function euroMovements(
+  { closeTheMonth }: Recipes,
+  folder: string,
+): Promise<Record<string, string>[]> {
   await runIn(folder, 'sh', '-ec', closeTheMonth.replace('2026-01-31', '2100-01-31'));
   const rows = parse<Record<string, string>>(await readFile(join(folder, 'january.csv')), {
     bom: true,
@@ -94,6 +108,5 @@ async function euroMovements({ closeTheMonth }: Recipes, folder: string): Promis
   });
   return rows
     .filter(({ currency }) => currency === 'EUR')
-    .map(({ amount }) => Number(amount))
-    .sort((one, other) => one - other);
+    .sort((one, other) => Number(one['amount']) - Number(other['amount']));
 }
