@@ -177,6 +177,23 @@ describe('/openapi.json', () => {
       }
     });
 
+    it('numbers, flags and times for the parameters that are such', () => {
+      const typesOf = (operationId: string) =>
+        (byId.get(operationId)!.parameters as OpenAPIV3_1.ParameterObject[]).flatMap((one) => {
+          const { type, format = type } = one.schema as OpenAPIV3_1.SchemaObject;
+          return format === 'string' ? [] : `${one.name}: ${String(format)}`;
+        });
+
+      assert.deepEqual(typesOf('listOrders'), [
+        'createdFrom: date-time',
+        'createdTo: date-time',
+        'limit: integer',
+        'attention: boolean',
+        'changedFrom: date-time',
+      ]);
+      assert.deepEqual(typesOf('listWebhookDeliveries'), ['limit: integer']);
+    });
+
     it('stable schema names, and no titles', () => {
       for (const schema of Object.values(document.components?.schemas ?? {})) {
         assert.ok(!('title' in schema), JSON.stringify(schema));

@@ -6,6 +6,7 @@ import { policyOf } from '../hooks/route-policy.ts';
 import type { Access, RoutePolicy } from '../hooks/route-policy.ts';
 import { HEADERS, REQUEST_HEADERS } from './headers.ts';
 import type { Header, HeaderName } from './headers.ts';
+import { QUERY_TYPES } from './query-types.ts';
 import { problemResponses } from './responses.ts';
 import type { DeclaredResponse } from './responses.ts';
 
@@ -75,10 +76,13 @@ interface Extension {
 export function completeOperation(operation: OpenAPIV3_1.OperationObject & Extension): void {
   const { parameters = [], responses = {} } = operation['x-declared'] ?? {};
   delete operation['x-declared'];
-  Object.assign(operation, {
-    parameters: [...(operation.parameters ?? []), ...parameters],
-    responses,
-  });
+  const derived = (operation.parameters ?? []) as OpenAPIV3_1.ParameterObject[];
+  Object.assign(operation, { parameters: [...derived.map(withType), ...parameters], responses });
+}
+
+function withType(parameter: OpenAPIV3_1.ParameterObject): OpenAPIV3_1.ParameterObject {
+  const schema = parameter.in === 'query' ? QUERY_TYPES[parameter.name] : undefined;
+  return schema === undefined ? parameter : { ...parameter, schema };
 }
 
 function problemsOf({ method, url, schema }: RouteOptions, policy: RoutePolicy): string[] {

@@ -14,6 +14,7 @@ import { DEFAULT_PAGE_SIZE } from '../schemas/list-query.ts';
 import {
   DeliveriesQuery,
   DeliveryParams,
+  DocumentedRecoverBody,
   EndpointParams,
   NoBody,
   OrderDeliveryParams,
@@ -113,6 +114,7 @@ export function addWebhookDeliveryRoutes(app: HttpApp, context: RouteContext): v
         params: EndpointParams,
         querystring: NoQuery,
         body: RecoverBody,
+        documentedBody: DocumentedRecoverBody,
         response: { 202: jsonResponse('The events are queued.', WebhookRecovery) },
         problems: ['not-found'],
       },

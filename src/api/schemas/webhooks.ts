@@ -1,4 +1,5 @@
 import { Type } from 'typebox';
+import type { TStringOptions } from 'typebox';
 import { orNull } from '../../orders/schema-parts.ts';
 import { MOMENT_PATTERN } from '../../util/moment.ts';
 import { DELIVERY_STATUSES } from '../../webhooks/deliveries.ts';
@@ -48,16 +49,22 @@ export const EndpointChangeBody = Type.Object(
   { ...closed, examples: [{ status: 'disabled' }] },
 );
 
-export const RecoverBody = Type.Object(
-  {
-    since: Type.String({
-      pattern: MOMENT_PATTERN,
-      description:
-        'An ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.',
-    }),
-  },
-  { ...closed, examples: [{ since: '2026-01-31T09:30:00Z' }] },
-);
+const recoverBody = (form: TStringOptions) =>
+  Type.Object(
+    {
+      since: Type.String({
+        ...form,
+        description:
+          'An ISO 8601 date in UTC, such as 2026-01-31, or a date and time with an offset, such as 2026-01-31T09:30:00Z.',
+      }),
+    },
+    { ...closed, examples: [{ since: '2026-01-31T09:30:00Z' }] },
+  );
+
+export const RecoverBody = recoverBody({ pattern: MOMENT_PATTERN });
+
+/** With this format, a generated client takes its language's own type for a time. */
+export const DocumentedRecoverBody = recoverBody({ format: 'date-time' });
 
 /** Accepts any text, so that a malformed ID gets the same 404 as an unknown one. */
 export const EndpointParams = Type.Object({ endpointId: Type.String() });

@@ -1,3 +1,4 @@
+import java.time.OffsetDateTime;
 import java.util.UUID;
 import org.openapitools.client.ApiClient;
 import org.openapitools.client.ApiException;
@@ -23,7 +24,8 @@ public class Shop {
     check("/problems/request-in-progress", problemOf(() -> api.placeOrder(key, order, null)));
     check("/problems/idempotency-key-reused", problemOf(() -> api.placeOrder(key, other, null)));
 
-    Order listed = api.listOrders(null, null, "user-java", null, null, null, null, null, null, null, null, null).getOrders().get(0);
+    OffsetDateTime yesterday = OffsetDateTime.now().minusDays(1);
+    Order listed = api.listOrders(null, null, "user-java", null, yesterday, null, null, null, 50, false, null, null).getOrders().get(0);
     Order read = api.readOrder(id);
     check(read.getOrderId(), listed.getOrderId());
 
