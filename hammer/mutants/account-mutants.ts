@@ -90,4 +90,34 @@ export const ACCOUNT_MUTANTS: readonly TestMutant[] = [
       },
     ],
   },
+  {
+    name: 'a debt replaced while it is in question',
+    mistake: 'staff read the instruction before they press Replace',
+    tests: domain('offers no replacement'),
+    edits: [
+      {
+        file: `${ACCOUNT}/debts/failed-debts.ts`,
+        find: 'refund: !isDisputed && about.length === 0',
+        replace: 'refund: !isDisputed',
+      },
+    ],
+  },
+  {
+    name: 'a debt paid before an older hold',
+    mistake: 'a dashboard refund counts for the hold of whoever makes it',
+    tests: domain('two holds, of which'),
+    edits: [
+      {
+        file: `${ACCOUNT}/debts/refund-debts.ts`,
+        find: 'return older ?',
+        replace: 'return older && !older ?',
+      },
+    ],
+  },
+  {
+    name: 'a debt paid twice in one second',
+    mistake: 'two refunds never have the same time',
+    tests: domain('counts a dashboard refund as in flight'),
+    edits: [{ file: `${ACCOUNT}/checks/overpaid.ts`, find: 'sent)) <= 0', replace: 'sent)) < 0' }],
+  },
 ];

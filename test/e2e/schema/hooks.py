@@ -21,9 +21,18 @@ def before_call(context, case, kwargs):
     if is_refund and body.get("items") and "amount" not in body:
         # A return of named units states its money.
         body = {**body, "amount": 0}
+    if is_refund and body.get("replaces") and body.get("amount") == 0:
+        # A replacement moves money.
+        body = {**body, "amount": 1}
+    if case.path.endswith("/decide") and isinstance(body, dict):
+        # A decision names a refund, and names it once.
+        body = {**body, "paidBy": body.get("paidBy") or ["re_1"], "inAdditionTo": []}
     if isinstance(body, dict) and body.get("inAdditionTo"):
-        # It names refunds from the provider's dashboard, and this stack has none.
+        # It names refunds that have failed or are from the provider's dashboard, and this stack has none.
         body = {name: field for name, field in body.items() if name != "inAdditionTo"}
+    if case.path.endswith("/resolve") and isinstance(body, dict) and body.get("amount"):
+        # Only a payment outside has an amount.
+        body = {**body, "paidOutside": True}
     if isinstance(body, dict) and body.get("bulk") and body.get("liftHold"):
         # A bulk retry lifts no hold.
         body = {**body, "liftHold": False}
