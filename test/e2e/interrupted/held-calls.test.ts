@@ -111,8 +111,8 @@ describe('a stuck call that returns money of an order of 3000', () => {
       assert.deepEqual(await order.paid(), [700, 100]);
 
       const { err } = await order.cli('list-refunds', order.orderId);
-      const [, hint = ''] = /owed both, \$11\.00 in all: npx order-saga (.*) "…"/.exec(err) ?? [];
-      assert.match((await order.cli(...hint.split(' '), 'owed')).out, /in addition to re_/);
+      const [, hint = ''] = /owed both, \$18\.00 in all: npx order-saga (.*) "…"/.exec(err) ?? [];
+      assert.match((await order.cli(...hint.split(' '), 'owed')).out, /in addition to .*\(re_/);
       await assertRefunded(order, [100, 700, 1_000]);
     });
   });
