@@ -15,14 +15,22 @@ import { tryUntil } from '../test/support/until.ts';
 /** The change feed is read every few seconds, and a delivery whose worker died waits for 30 s. */
 const TIMEOUT_MS = 120_000;
 
-/** Only reads, so that it does none of the change feed's work. The checker names what is still wrong afterwards. */
-export async function untilMirrored(product: Product, receiver: Receiver): Promise<void> {
+/**
+ * Also waits for staff to end each debt. It only reads, so that it does none of the change feed's work. The checker names
+ * what is still wrong afterwards.
+ */
+export async function untilMirrored(
+  product: Product,
+  clients: Clients,
+  receiver: Receiver,
+): Promise<void> {
   const isMirrored = async (): Promise<boolean> => {
     const { lines, changes } = await readPayments(product);
     const moneyOf = providerMoney(lines, changes);
-    const changed = new Set(
-      [...changes, ...lines.filter(isDashboardRefund)].map(({ orderId }) => orderId),
-    );
+    const changed = new Set([
+      ...[...changes, ...lines.filter(isDashboardRefund)].map(({ orderId }) => orderId),
+      ...clients.refunds.keys.keys(),
+    ]);
     await inParallel([...changed], async (orderId) => {
       const document = await readOrder(product, orderId);
       const refunds = await readRefunds(product, `/orders/${orderId}/refunds`);

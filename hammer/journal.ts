@@ -133,6 +133,7 @@ export const ACTIONS = [
   'withdrawals of a failed refund',
   'replacements of a failed refund',
   'decisions about a failed refund',
+  'restocks of a rejected return',
   'acknowledgements of an overpaid order',
 ] as const;
 export type Action = (typeof ACTIONS)[number];
@@ -152,6 +153,12 @@ export interface Debt {
   readonly actions: readonly string[];
   readonly amountDue?: number;
   readonly stop?: { readonly refunds: readonly string[] };
+}
+
+/** The units of a rejected return that wait for a restock. */
+export interface RejectedReturn {
+  readonly refundId: string;
+  readonly items: Units;
 }
 
 /** A cause of the attention `overpaid`. For a cause with a call, the first payment is that call's refund. */
@@ -201,6 +208,7 @@ export interface OrderDocument {
   readonly reason: string | null;
   readonly nextAction?: { readonly url?: string } | null;
   readonly returnable?: Units;
+  readonly rejectedReturns?: readonly RejectedReturn[];
   readonly updatedAt?: string;
   readonly cancelRequest?: object | null;
   readonly steps: readonly {

@@ -11,15 +11,12 @@ import { createRandom } from '../test/support/random.ts';
 import { helpStuckRefunds } from './refund-operator.ts';
 import { createRunbook } from './runbook.ts';
 
-/** Limits the operator's reads. Few orders need an operator, and the product has other work. */
-const READS_PER_SECOND = 30;
-
 export interface Operator {
   /** From now on it starts no refund, so that the run can end. */
   readonly heal: () => void;
   /** Whether it has seen that this order keeps money, and leaves it for the checker. */
   readonly leavesKept: (orderId: string) => boolean;
-  /** Polls the open orders and helps those that need an operator, until the signal aborts. */
+  /** Works through the queue, and looks at no other order, until the signal aborts. */
   readonly watch: (signal: AbortSignal) => Promise<void>;
 }
 
@@ -32,9 +29,8 @@ export function createOperator(
 ): Operator {
   const random = createRandom(seed, 'operator');
   const runbook = createRunbook(product, clients, recorder, random);
-  const followUp = createFollowUps(product, clients, recorder, runbook);
+  const followUp = createFollowUps(clients, recorder, runbook);
   const authorization = `Bearer ${product.tokenOf('operator')}`;
-  const ended = new Set<string>();
   const keeping = new Set<string>();
   const leftKept = new Set<string>();
   let isHealed = false;
@@ -46,7 +42,8 @@ export function createOperator(
     });
     if (sent.kind !== 'ok' || sent.wire.status !== 200) return;
     const document = JSON.parse(sent.wire.body) as OrderDocument;
-    if (document.status === 'confirmed' || document.status === 'cancelled') ended.add(orderId);
+    if (document.attention.includes(MONEY_KEPT) && !isHealed) await helpKeptMoney(document);
+    await followUp(document, !isHealed);
     if (document.status !== 'needs_attention') return;
     for (const { name, compensationState } of document.steps) {
       if (compensationState === 'stuck') await help(document, name);
@@ -76,28 +73,24 @@ export function createOperator(
   }
 
   /** Refunds a third of the orders that keep money, resolves a third, and leaves the rest for the checker. */
-  async function helpKeptMoney(): Promise<void> {
-    const url = `${random.pick(product.apis)}/orders?attention=true&status=cancelled&limit=100`;
-    const list = await ask<{ orders: OrderDocument[] }>(url, { headers: { authorization } });
-    for (const { orderId, attention, debts } of list?.orders ?? []) {
-      const order = clients.orders.find(({ orderIds }) => orderIds.has(orderId));
-      if (order === undefined || keeping.has(orderId) || !attention.includes(MONEY_KEPT)) continue;
-      keeping.add(orderId);
-      const choice = keeping.size % 3;
-      if (choice === 1) {
-        await clients.refunds.request(
-          clients.refunds.newKey(orderId, order.planned, { restock: false }),
-          'respond-async',
-        );
-      } else if (choice === 2) {
-        product.stripe?.spare(orderId);
-        await runbook.tell('resolve', { orderId, step: 'payment' }, 'paid by bank transfer', {
-          paidOutside: true,
-          amount: debts?.[0]?.amountDue ?? 0,
-        });
-      } else {
-        leftKept.add(orderId);
-      }
+  async function helpKeptMoney({ orderId, debts }: OrderDocument): Promise<void> {
+    const order = clients.orders.find(({ orderIds }) => orderIds.has(orderId));
+    if (order === undefined || keeping.has(orderId)) return;
+    keeping.add(orderId);
+    const choice = keeping.size % 3;
+    if (choice === 1) {
+      await clients.refunds.request(
+        clients.refunds.newKey(orderId, order.planned, { restock: false }),
+        'respond-async',
+      );
+    } else if (choice === 2) {
+      product.stripe?.spare(orderId);
+      await runbook.tell('resolve', { orderId, step: 'payment' }, 'paid by bank transfer', {
+        paidOutside: true,
+        amount: debts?.[0]?.amountDue ?? 0,
+      });
+    } else {
+      leftKept.add(orderId);
     }
   }
 
@@ -131,18 +124,13 @@ export function createOperator(
     watch: async (signal) => {
       const isOver = (): boolean => signal.aborted;
       while (!isOver()) {
-        const open = clients.orders
-          .filter(({ final }) => final === undefined)
-          .flatMap(({ orderIds }) => [...orderIds])
-          .filter((orderId) => !ended.has(orderId));
-        for (const orderId of open) {
+        const url = `${random.pick(product.apis)}/orders?attention=true&limit=100`;
+        const queue = await ask<{ orders: OrderDocument[] }>(url, { headers: { authorization } });
+        for (const { orderId } of queue?.orders ?? []) {
           if (isOver()) return;
           await look(orderId);
-          await sleep(1_000 / READS_PER_SECOND);
         }
-        if (product.stripe && !isHealed) await helpKeptMoney();
         await helpStuckRefunds(product, clients.sendRecorded, runbook, random);
-        await followUp(() => !isHealed);
         await sleep(500, undefined, { signal }).catch(() => undefined);
       }
     },

@@ -10,6 +10,7 @@ export const CAUSES: Readonly<Record<string, string>> = {
   'withdrawals of a failed refund': 'overtake:refund',
   'replacements of a failed refund': 'overtake:refund',
   'decisions about a failed refund': 'overtake:refund',
+  'restocks of a rejected return': 'overtake:refund',
   'acknowledgements of an overpaid order': 'dashboard:mid-refund',
   'a 503 while Postgres was down': 'cut:api2-postgres',
   'a 503 while Temporal was down': 'cut:api2-temporal',

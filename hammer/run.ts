@@ -280,7 +280,7 @@ async function run(
     phase('replay', 'every key is sent again');
     await replayAll(clients);
     await receiver.untilDelivered(clients);
-    await untilMirrored(product, receiver);
+    await untilMirrored(product, clients, receiver);
     await closeAll(temporal, recorder, say);
   } finally {
     clearInterval(progress);

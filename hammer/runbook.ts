@@ -56,7 +56,7 @@ export function createRunbook(
     request: Invoke['request'],
     subject: Subject,
     path: string,
-    body: { readonly why: string; readonly step?: string },
+    body: { readonly why: string; readonly step?: string; readonly refundId?: string },
     decision: Decision = {},
   ): Promise<number | undefined> {
     const sent = await sendRecorded(
@@ -135,6 +135,10 @@ export function createRunbook(
       recorder.record({ type: 'overpaid', orderId, causes });
       if ((await post('acknowledge', { orderId }, 'acknowledge', { why: 'written off' })) === 200)
         count('acknowledgements of an overpaid order', { orderId });
+    },
+
+    async leaveGoods(orderId: string, refundId: string): Promise<void> {
+      await post('acknowledge', { orderId }, 'acknowledge', { why: 'they ship', refundId });
     },
 
     async seeToStop(call: StuckCall, debt: Debt): Promise<void> {

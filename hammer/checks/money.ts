@@ -174,7 +174,7 @@ export function moneyFlaws(
   const comparisons = {
     amountRefunded: [amountRefunded, money.refunded + paidOutside],
     amountKept: [amountKept, kept],
-    // I31 judges `overpaid`.
+    // I31 judges `overpaid`. Staff end each `refund-owed` and `restock-due` that the queue shows them.
     attention: [
       `[${attention.filter((one) => one !== OVERPAID).join()}]`,
       kept > 0 ? '[money-kept]' : '[]',

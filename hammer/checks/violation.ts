@@ -21,7 +21,7 @@ export type Invariant =
   | 'I17' // Refunds never exceed the charge, and one that fits is accepted.
   | 'I18' // A key has one refund. If it succeeded, it moved its money and stock once. If it failed, it moved none.
   | 'I19' // Every final state reaches the webhook receiver, signed, under one event ID and with one body.
-  | 'I20' // An order shows the provider's refunds and dispute. If it keeps a customer's money, it needs an operator.
+  | 'I20' // An order shows the provider's refunds and dispute. If it keeps a customer's money, it needs an operator. Staff have found each failed refund in the queue.
   | 'I21' // `order-saga audit` has the provider's amounts, and finds exactly the differences that the checker finds. `explain` finds no others.
   | 'I22' // Returned units never exceed the order's, and the order knows how many are still out.
   | 'I23' // A charged order has passed the shop's check. Each of the shop's steps is in effect once if it is confirmed, and otherwise not at all.

@@ -59,7 +59,7 @@ const untilStuck: Act = ({ product }, { orderId }) => {
   return until(isStuck, TIMEOUT_MS, `the refund of ${orderId} needs an operator`);
 };
 
-/** Staff refund 80% while the call of a third is in flight. The provider rejects that call, and 20% stays owed. */
+/** Staff refund 80% while a return of a third is in flight. The provider rejects it, so 20% and the goods stay open. */
 const overtake: Act = async ({ clients, payment }, { orderId, key }) => {
   await clients.refunds.refundOutside(orderId, Math.ceil(key.order.body.amount * 0.8));
   await payment.set([]);
@@ -69,11 +69,8 @@ const overtake: Act = async ({ clients, payment }, { orderId, key }) => {
 };
 
 /** Staff refund a tenth while a call is in flight. Both are paid, so the order is overpaid. */
-const refundMeanwhile: Act = async ({ clients }, { orderId, key }) => {
-  await clients.refunds.refundOutside(orderId, Math.ceil(key.order.body.amount / 10));
-  // Stripe's times are in seconds, and the order must know which refund came first.
-  await sleep(1_000);
-};
+const refundMeanwhile: Act = ({ clients }, { orderId, key }) =>
+  clients.refunds.refundOutside(orderId, Math.ceil(key.order.body.amount / 10));
 
 /** The shares of an order that its client asks for, and how much staff refund for their sum. */
 const BESIDE = [
@@ -199,15 +196,16 @@ function duringRefund(name: string, fault: ServiceFault, act: Act): PlannedFault
       const order = unrefundedOrders(context).at(-1);
       if (order === undefined) return;
       const { orderId } = order;
-      const restock = fault.operation === 'release';
-      const control = restock ? context.inventory : context.payment;
+      const isOfStock = fault.operation === 'release';
+      const restock = isOfStock || act === overtake;
+      const control = isOfStock ? context.inventory : context.payment;
       if (!(await control.set([{ ...fault, orderId }]))) return;
       // A provider would reject a second full refund, and so hide it. A second third goes through.
       const amount = Math.ceil(order.planned.body.amount / 3);
       const key = context.clients.refunds.newKey(
         orderId,
         order.planned,
-        restock && context.random.chance(0.5) ? { restock } : { restock, amount },
+        isOfStock && context.random.chance(0.5) ? { restock } : { restock, amount },
       );
       try {
         const isCalled = await untilCalled(context, control, [key], fault.operation);
