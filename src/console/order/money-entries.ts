@@ -7,6 +7,10 @@ import type { RefundDocument } from '../documents.ts';
 import { actorOf } from './timeline-entry.ts';
 import type { Entry, Tone } from './timeline-entry.ts';
 
+export interface MoneyFacts extends OrderFacts {
+  readonly movements: readonly Movement[];
+}
+
 const eventOf = ({ kind, callKey, refundId, providerId }: Movement): string | undefined =>
   kind === 'refund-failed' ? `failed ${providerId ?? refundId}` : callKey;
 
@@ -19,11 +23,13 @@ export function failureEvent(
   return `failed ${own?.providerId ?? providerRefundId ?? refundId}`;
 }
 
-/** Names a refund by its ID and its whole amount, as in "$12.00 (re_3Nx)". */
-export function refundWords(id: string, refunds: readonly RefundDocument[]): string {
-  const refund = refunds.find((one) => one.refundId === id || one.providerRefundId === id);
-  const amount = refund?.refundId === id ? refund.amount : refund?.providerAmount;
-  return refund && amount !== undefined ? `${formatMoney(amount, refund.currency)} (${id})` : id;
+/** Names a refund by its ID and its whole amount, as in "$12.00 (re_3Nx)". One that resolves have used up has only a movement. */
+export function refundWords(id: string, { order, refunds, movements }: MoneyFacts): string {
+  const amount =
+    refunds.find(({ refundId }) => refundId === id)?.amount ??
+    refunds.find(({ providerRefundId }) => providerRefundId === id)?.providerAmount ??
+    movements.find(({ providerId }) => providerId === id)?.amount;
+  return amount === undefined ? id : `${formatMoney(Math.abs(amount), order.currency)} (${id})`;
 }
 
 /** Adds each movement to the entry of its call or its failure. Any other gets an entry of its own. */
@@ -112,23 +118,23 @@ const MONEY_ACTIONS: Readonly<Record<MoneyAction['action'], string>> = {
   acknowledge: 'Operator left the goods with the order',
 };
 
-export function ofMoneyAction(one: MoneyAction, { order, refunds }: OrderFacts): Entry {
+export function ofMoneyAction(one: MoneyAction, facts: MoneyFacts): Entry {
   const { action, amount, paidBy, inAdditionTo, causes } = one;
-  const money = (minor: number): string => formatMoney(minor, order.currency);
+  const money = (minor: number): string => formatMoney(minor, facts.order.currency);
   return {
     at: one.at,
     title: causes
       ? 'Operator acknowledged that the customer may be paid twice'
-      : `${MONEY_ACTIONS[action]}: ${subjectOf(one, { order, refunds })}`,
+      : `${MONEY_ACTIONS[action]}: ${subjectOf(one, facts)}`,
     tone: 'calm',
     facts: {
       ...actorOf(one, 'No token on record'),
       Reason: one.why,
       Withdrawn: amount === undefined ? undefined : money(amount),
       'Paid by': paidBy
-        ?.map((part) => `${money(part.amount)} of ${refundWords(part.id, refunds)}`)
+        ?.map((part) => `${money(part.amount)} of ${refundWords(part.id, facts)}`)
         .join(', '),
-      'Other money': inAdditionTo?.map((id) => refundWords(id, refunds)).join(', '),
+      'Other money': inAdditionTo?.map((id) => refundWords(id, facts)).join(', '),
       'Too much': causes?.map((cause) => money(cause.amount)).join(', '),
     },
   };

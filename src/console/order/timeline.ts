@@ -1,5 +1,4 @@
 /** Puts everything that happened to an order into one list. */
-import type { OrderFacts } from '../../client/instructions.ts';
 import { causeText, shopNameOf, verbsOf } from '../../client/order.ts';
 import type { Movement } from '../../domain/account/index.ts';
 import { declaredNameOf, isShopStep } from '../../domain/added-steps.ts';
@@ -16,6 +15,7 @@ import type {
   StepDocument,
 } from '../documents.ts';
 import { failureEvent, ofMoneyAction, refundWords, withMovements } from './money-entries.ts';
+import type { MoneyFacts } from './money-entries.ts';
 import { actorOf } from './timeline-entry.ts';
 import type { Entry, Tone } from './timeline-entry.ts';
 
@@ -64,12 +64,12 @@ export function timelineOf(
   deliveries: readonly DeliveryDocument[],
   movements: readonly Movement[],
 ): readonly Entry[] {
-  const facts = { order, refunds };
+  const facts = { order, refunds, movements };
   const sequences = [
     ofOrder(order),
     ofCancel(order),
     ofDispute(order),
-    ...refunds.flatMap((refund) => ofRefund(refund, facts, movements)),
+    ...refunds.flatMap((refund) => ofRefund(refund, facts)),
     (order.moneyActions ?? []).map((one) => ofMoneyAction(one, facts)),
     ...deliveries.map(ofDelivery),
   ];
@@ -169,11 +169,8 @@ function ofCompensation(order: OrderDocument, step: StepDocument): Entry[] {
 }
 
 /** @returns sequences. The movements add what the provider has paid. */
-function ofRefund(
-  refund: RefundDocument,
-  { order: { tenant }, refunds }: OrderFacts,
-  movements: readonly Movement[],
-): Entry[][] {
+function ofRefund(refund: RefundDocument, facts: MoneyFacts): Entry[][] {
+  const { order, movements } = facts;
   const { refundId, providerRefundId, status, steps, reason, restock, failureCode } = refund;
   const isOurs = refund.origin === 'api' && steps.length > 0;
   // Any other document may be only the part of a provider's refund that has paid no debt.
@@ -188,7 +185,7 @@ function ofRefund(
         : `${name} requested${restock && amount > 0 ? ', with restock' : ''}`,
     tone: 'calm',
     facts: {
-      ...(isOurs && actorOf(refund, `Tenant token ${tenant}`)),
+      ...(isOurs && actorOf(refund, `Tenant token ${order.tenant}`)),
       Reason: reason,
       Replaces: refund.replaces,
       Items: restock ? unitsInWords(refund.items) || 'None were still out' : undefined,
@@ -199,7 +196,7 @@ function ofRefund(
       ID: refundId,
       'Provider ID':
         providerRefundId &&
-        (amount === whole ? providerRefundId : refundWords(providerRefundId, refunds)),
+        (amount === whole ? providerRefundId : refundWords(providerRefundId, facts)),
     },
   };
   const failed = whole === amount ? name : `Refund of ${formatMoney(whole, refund.currency)}`;
@@ -217,11 +214,11 @@ function ofRefund(
     if (step.name === 'refund' && amount === 0) return [];
     const what = step.name === 'refund' ? name : 'Restock';
     // The entry for the failure says the same, with the provider's code.
-    if (step.state === 'refused') return withActions(what, step, [], false, refunds);
+    if (step.state === 'refused') return withActions(what, step, [], false, facts);
     // The stored steps do not show a call that is in flight.
     const isInFlight = status === 'pending' && step.name === 'refund' && step.state === 'pending';
     const entries = ofStep(what, isInFlight ? { ...step, state: 'running' } : step);
-    return withActions(what, step, entries, step.state === 'stuck', refunds);
+    return withActions(what, step, entries, step.state === 'stuck', facts);
   });
   const isMovement =
     !isOurs &&
@@ -239,7 +236,7 @@ function withActions(
   step: StepDocument,
   entries: Entry[],
   isStuck: boolean,
-  refunds: readonly RefundDocument[] = [],
+  facts?: MoneyFacts,
 ): Entry[] {
   const actions = (step.interventions ?? []).map((one): Entry => ({
     at: one.at,
@@ -249,7 +246,7 @@ function withActions(
       ...actorOf(one, 'No token on record'),
       Reason: one.why,
       ...(one.paidOutside && { Paid: 'Outside the provider' }),
-      'In addition to': one.inAdditionTo?.map((id) => refundWords(id, refunds)).join(', '),
+      'In addition to': facts && one.inAdditionTo?.map((id) => refundWords(id, facts)).join(', '),
     },
   }));
   const rejections = [step.retryRejectedAt ?? []]
