@@ -42,6 +42,10 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, (run: Run) => void]>> =
     /^I20: shows amountRefunded 103, not 0/m,
     soldOutShows({ amountRefunded: 103 }),
   ],
+  'a failed refund that staff have not found in the queue': [
+    /^I20: shows attention \[refund-owed\], not \[\]/m,
+    confirmedShows({ attention: ['refund-owed'] }),
+  ],
   'kept money without attention': [
     /^I20: shows attention \[\], not \[money-kept\]/m,
     soldOutShows({ attention: [] }),
