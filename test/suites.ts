@@ -68,6 +68,7 @@ const SUITES = {
     ['e2e/waiting-orders'],
     ['e2e/interrupted/stuck-sagas.model'],
     ['e2e/stopped-workflow'],
+    ['e2e/stories/'],
     ['e2e/upgrade/rolling'],
     // These may rebuild `dist`, so they must not overlap each other.
     ['cli/processes', 'cli/streams', 'e2e/packages/app'],

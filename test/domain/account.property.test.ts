@@ -21,6 +21,15 @@ function askedBy({ story }: Shop, { refundId, next, left }: Debt): number {
   return next.do === 'pay' || isPromised ? next.amount : 0;
 }
 
+/** New money in the dashboard. Beside an unsent refund, the order could take it for that refund's. */
+const goodwill: Event = (shop, { amount, status }) => {
+  const { order, own } = shop.story.read();
+  const isBusy = own.some(({ state }) => state === 'running' || state === 'stuck');
+  if (order.status !== 'confirmed' || isBusy || shop.requested + amount > CHARGE) return;
+  shop.requested += amount;
+  shop.story.dashboardRefund(amount, status);
+};
+
 describe('following what each debt says to do next', function () {
   this.timeout(MONEY_TIMEOUT_MS);
 
@@ -46,10 +55,14 @@ describe('following what each debt says to do next', function () {
     const staff: Event = (shop, chosen) => {
       // Without a read, staff check the provider first.
       const debt = pick(shop.story.read().account.debts, chosen.nth);
-      if (debt) follow(shop, debt, chosen);
+      if (debt === undefined) return;
+      follow(shop, debt, chosen);
+      // With two holds, the money must count for the one whose operator was told to pay.
+      if (debt.state === 'held' && debt.next.do === 'pay')
+        assert.notEqual(shop.story.debt(debt.refundId).next.do, 'pay');
     };
     await forStories(
-      { ...WORLD, staff, more: staff },
+      { ...WORLD, goodwill, staff, more: staff },
       ({ story }) => assert.deepEqual(story.account.overpaid, []),
       (shop) => {
         finish(shop);
