@@ -118,7 +118,7 @@ describe('the payment mirror of an order of ¥1,000', () => {
   });
   beforeEach(() =>
     database.pool.query(
-      'delete from orders; delete from order_refunds; delete from order_payments; delete from payment_reads; delete from webhook_events',
+      'delete from orders; delete from order_refunds; delete from order_payments; delete from payment_reads; delete from webhook_events; delete from account_attention',
     ),
   );
   after(() => database.drop());

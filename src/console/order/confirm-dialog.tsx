@@ -40,7 +40,7 @@ interface ConfirmDialogProps extends DialogProps {
   /** Why the action is not possible, if it is not. The dialog then says only that. */
   readonly obstacleOf: (details: OrderDetails) => string | undefined;
   /** An action on money has no result, because the order's cards show it. @throws Error that the dialog shows. */
-  readonly send: (field: Field) => Promise<Result | void>;
+  readonly send: (field: Field) => Promise<Result> | Promise<void>;
   readonly children: ComponentChildren;
 }
 

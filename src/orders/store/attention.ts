@@ -110,7 +110,7 @@ export const attentionCases = (limits: Limits): string => `(
   union all
   select order_id, 'overpaid' from order_payments where is_overpaid
   union all
-  select order_id, attention from account_attention join orders using (order_id)) cases`;
+  select order_id, attention from account_attention) cases`;
 
 /** A saga is overdue if its workflow has stopped, or if its row has not changed for `allowedMs`. A stuck one has no deadline. */
 const valuesOf = (

@@ -55,7 +55,9 @@ async function checkQueue({ stack, orderId, userId, page: { order } }: Story): P
 function checkCards(story: Story, cards: readonly DebtCard[]): void {
   const ids = cards.map(({ call }) => call.debt.refundId);
   assert.deepEqual(ids, [...new Set(ids)], 'Property 2: a debt has two cards');
-  const toPay = cards.filter(({ call: { debt } }) => debt.next.do === 'pay' && debt.next.way === 'dashboard');
+  const toPay = cards.filter(
+    ({ call: { debt } }) => debt.next.do === 'pay' && debt.next.way === 'dashboard',
+  );
   assert.ok(toPay.length <= 1, 'Property 5: two holds would share one dashboard refund');
   const asked = totalOf(cards.map((card) => ({ amount: askedBy(story, card) })));
   const left = Math.max(0, CHARGE - story.refunded - story.disputed - story.paidOutside);
