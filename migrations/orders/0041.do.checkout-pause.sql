@@ -6,3 +6,17 @@ create table checkout_pause (
   why text not null,
   since timestamptz not null default now()
 );
+
+-- A role that does not own the tables must be able to place orders, each of which needs this table.
+do $$
+declare
+  granted record;
+begin
+  for granted in
+    select privilege_type, case grantee when 0 then 'public' else grantee::regrole::text end as grantee
+    from pg_class, aclexplode(relacl) where oid = 'orders'::regclass
+  loop
+    execute format('grant %s on checkout_pause to %s', granted.privilege_type, granted.grantee);
+  end loop;
+end
+$$;

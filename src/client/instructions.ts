@@ -1,6 +1,11 @@
 /** What an operator does after a resolve. The CLI and the console show the same sentence. For money, that is a debt's `next`. */
 import type { Debt } from '../domain/account/index.ts';
-import { instructionOf, resolverInstructionOf, WAIT } from '../domain/money-words/debt-words.ts';
+import {
+  instructionOf,
+  resolverInstructionOf,
+  sameTokenInstructionOf,
+  WAIT,
+} from '../domain/money-words/debt-words.ts';
 import type { OrderDocument, RefundDocument, StepDocument } from '../orders/documents.ts';
 import { shopNameOf } from './order.ts';
 
@@ -14,6 +19,8 @@ export interface OrderFacts {
 export interface Reader {
   readonly who: string;
   readonly operator?: string;
+  /** They have just sent the debt's resolve. */
+  readonly hasResolved?: true;
 }
 
 export const isReader = ({ who, operator }: Reader, reader: Reader | undefined): boolean =>
@@ -30,9 +37,10 @@ export function instructionFor(
   reader: Reader | undefined,
 ): string {
   const { next } = debt;
-  const isToPay =
-    next.do === 'taken-on' && isReader(next, reader) && !isOverpaidSince(order, next.at);
-  return (isToPay ? resolverInstructionOf : instructionOf)(debt, order.currency);
+  if (next.do !== 'taken-on' || !isReader(next, reader) || isOverpaidSince(order, next.at))
+    return instructionOf(debt, order.currency);
+  const isKnown = reader?.hasResolved ?? next.who !== next.operator;
+  return (isKnown ? resolverInstructionOf : sameTokenInstructionOf)(debt, order.currency);
 }
 
 const isOverpaidSince = ({ overpaid, moneyActions = [] }: OrderDocument, since: string): boolean =>

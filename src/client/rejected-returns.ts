@@ -21,6 +21,6 @@ export function goodsOf(
 export function goodsInstruction({ items, isDue }: Goods): string {
   const state = `${unitsInWords(items)} did not go back into stock, because the refund was rejected.`;
   return isDue
-    ? `${state} Restock those units. If the customer is to have them, acknowledge that instead, and they will ship.`
+    ? `${state} Restock those units if you have them. If they have shipped or are to ship, acknowledge that instead.`
     : `${state} The order does not ship until they are restocked, as with the replacement.`;
 }

@@ -13,14 +13,22 @@ export interface Return {
 
 export type RejectedReturn = Pick<Return, 'refundId' | 'items'>;
 
+type Failure = Pick<FailedRefund, 'refundId' | 'replacedBy' | 'isWithdrawn'> & {
+  readonly refund: { readonly amount: number };
+};
+
 /**
- * Any later restock takes these units first, whatever it names. One of two cups is rejected, and staff restock one cup:
- * the replacement then has nothing to return. A withdrawal or an acknowledgement gives the rest back to the order.
+ * A later restock takes these units first, unless staff have said that its refund is other money. One of two cups is
+ * rejected, and staff restock one cup: the replacement then has nothing to return. A withdrawal or an acknowledgement
+ * gives the rest back to the order.
+ *
+ * @param returnable the units that are still out.
  */
 export function rejectedReturnsOf(
   returns: readonly Return[],
-  failedRefunds: readonly Pick<FailedRefund, 'refundId' | 'replacedBy' | 'isWithdrawn'>[],
+  failures: readonly Failure[],
   actions: readonly MoneyAction[],
+  returnable: readonly OrderItem[],
 ): RejectedReturn[] {
   if (returns.every(({ rejectedAt }) => rejectedAt === undefined)) return [];
   const waiting = new Map<string, readonly OrderItem[]>();
@@ -38,21 +46,39 @@ export function rejectedReturnsOf(
   ];
   for (const { happen } of events.sort((one, other) => one.at.getTime() - other.at.getTime()))
     happen();
-  return [...waiting].flatMap(([refundId, items]) => (items.length > 0 ? { refundId, items } : []));
+
+  // Other money may have restocked the order's last cup.
+  let free = returnable;
+  return [...waiting].flatMap(([refundId, units]) => {
+    const items = withoutUnits(units, withoutUnits(units, free));
+    free = withoutUnits(free, items);
+    return items.length > 0 ? { refundId, items } : [];
+  });
 
   function take({ refundId, items }: Return): void {
-    const replaced = failedRefunds
-      .filter(({ replacedBy }) => replacedBy.some(({ id }) => id === refundId))
-      .map((one) => one.refundId);
-    // A repeat that is withdrawn leaves the goods with the first request.
-    const isWithdrawn = failedRefunds.some((one) => one.refundId === refundId && one.isWithdrawn);
-    const sources = new Set([...replaced, ...(isWithdrawn ? [] : waiting.keys())]);
     let rest = items;
-    for (const id of sources) {
+    for (const id of sourcesOf(refundId)) {
       const units = waiting.get(id);
       if (units === undefined || id === refundId) continue;
       waiting.set(id, withoutUnits(units, rest));
       rest = withoutUnits(rest, units);
     }
+  }
+
+  /** The rejected returns whose units a restock takes, in order. */
+  function sourcesOf(refundId: string): Set<string> {
+    // One that is withdrawn leaves the goods with the first request, unless it had taken over all of that.
+    const isWithdrawn = failures.some((one) => one.refundId === refundId && one.isWithdrawn);
+    const replaced = failures
+      .filter(({ replacedBy, refund }) =>
+        replacedBy.some(
+          ({ id, amount }) => id === refundId && (!isWithdrawn || amount === refund.amount),
+        ),
+      )
+      .map((one) => one.refundId);
+    const isOtherMoney = (id: string): boolean =>
+      actions.some((one) => one.refundId === id && one.inAdditionTo?.includes(refundId));
+    const others = isWithdrawn ? [] : [...waiting.keys()].filter((id) => !isOtherMoney(id));
+    return new Set([...replaced, ...others]);
   }
 }

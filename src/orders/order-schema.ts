@@ -197,7 +197,7 @@ export const OrderSchema = Type.Object({
       Type.Object({ refundId, items: units('Its units that no later restock has taken.') }),
       {
         description:
-          'The returns whose money the provider has rejected. Their units are in `returnable`, but must not ship. Any later restock takes them first. Absent if there is none.',
+          'The returns whose money the provider has rejected. Their units are in `returnable`, but must not ship. A later restock takes them first, unless its refund is declared to be other money. Absent if there is none.',
       },
     ),
   ),

@@ -146,7 +146,9 @@ describe('the queue of debts in the console', () => {
       await sees(dialog().filter(tookOn));
       assert.doesNotMatch(await dialog().innerText(), /Ask them/);
       await tab.page.reload();
-      await sees(debts().filter(tookOn), 'Pay $45.00 now', 'closed card');
+      await sees(debts().filter(tookOn), 'to pay outside the provider', 'closed card');
+      // The resolve has no name, so the reader may be a colleague with the same token.
+      assert.doesNotMatch(await text(), /Pay \$/);
     });
 
     it('does not tell the loser of a race to pay, although they share the token', async () => {

@@ -90,13 +90,12 @@ describe('the console of a shop with a review', function () {
     await page.getByRole('dialog').getByLabel('Reason').fill('closed card');
     await page.keyboard.press('Enter');
 
-    await sees(page.locator('.debt'), 'Pay $45.00 now, outside the provider');
-    await sees(page.locator('.instruction'), 'ops took on $45.00');
+    await sees(page.locator('.instruction'), 'You took on $45.00', 'to pay outside the provider');
     await sees(page.locator('h1 .badge'), 'Refund left to an operator');
     const instruction = await page.locator('.instruction strong').innerText();
     assert.equal(await page.locator('.instruction, .stuck').count(), 1);
     await checkBothWidths('resolved');
-    const { out } = await command(stack.env, ['status', orderId]);
+    const { out } = await command(stack.env, ['status', orderId, '--operator']);
     assert.ok(out.includes(instruction), out);
   });
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withoutUnits } from '../../src/domain/items.ts';
 import { rejectedReturnsOf } from '../../src/domain/rejected-returns.ts';
 
 const minute = (nth: number) => new Date(nth * 60_000);
@@ -10,7 +11,8 @@ const cups = (refundId: string, quantity: number, createdAt: number, rejectedAt?
   rejectedAt: rejectedAt === undefined ? undefined : minute(rejectedAt),
 });
 
-const failed = (refundId: string, replacedBy?: string, isWithdrawn = false) => ({
+const failed = (refundId: string, replacedBy?: string, isWithdrawn = false, amount = 1) => ({
+  refund: { amount },
   refundId,
   isWithdrawn,
   replacedBy: replacedBy ? [{ id: replacedBy, amount: 1 }] : [],
@@ -24,9 +26,11 @@ const act = (action: 'withdraw' | 'acknowledge', refundId: string, at: number) =
   at: minute(at).toISOString(),
 });
 
-type Facts = Parameters<typeof rejectedReturnsOf>;
+type Of = Parameters<typeof rejectedReturnsOf>;
 
-const CASES: Record<string, [...Facts, Record<string, number>]> = {
+const OTHER_MONEY = { ...act('withdraw', 'a', 3), action: 'decide', inAdditionTo: ['b'] } as const;
+
+const CASES: Record<string, [Of[0], Of[1], Of[2], Record<string, number>]> = {
   'a later restock takes them first': [[cups('a', 2, 1, 2), cups('b', 1, 3)], [], [], { a: 1 }],
   'a restock from before the rejection has other cups': [
     [cups('a', 1, 1, 3), cups('b', 1, 2)],
@@ -52,6 +56,24 @@ const CASES: Record<string, [...Facts, Record<string, number>]> = {
     [act('withdraw', 'b', 5)],
     {},
   ],
+  'a withdrawn replacement of a part leaves them with the rest': [
+    [cups('a', 1, 1, 2), cups('b', 1, 3, 4)],
+    [failed('a', 'b', false, 2), failed('b', undefined, true)],
+    [act('withdraw', 'b', 5)],
+    { a: 1 },
+  ],
+  'other money returns other cups': [
+    [cups('a', 1, 1, 2), cups('b', 1, 3)],
+    [],
+    [OTHER_MONEY],
+    { a: 1 },
+  ],
+  'other money takes them if no others are left': [
+    [cups('a', 2, 1, 2), cups('b', 3, 3)],
+    [],
+    [OTHER_MONEY],
+    { a: 1 },
+  ],
   'a withdrawn repeat leaves them with the first request': [
     [cups('a', 1, 1, 2), cups('b', 1, 3, 4)],
     [failed('a'), failed('b', undefined, true)],
@@ -66,10 +88,15 @@ const CASES: Record<string, [...Facts, Record<string, number>]> = {
   ],
 };
 
-describe('the cups of rejected returns:', () => {
+describe('the cups of rejected returns, in an order of four:', () => {
   for (const [name, [returns, failures, actions, expected]] of Object.entries(CASES)) {
     it(name, () => {
-      const waiting = rejectedReturnsOf(returns, failures, actions);
+      const returned = returns
+        .filter(({ rejectedAt }) => !rejectedAt)
+        .flatMap(({ items }) => items);
+      const returnable = withoutUnits([{ sku: 'CUP', quantity: 4 }], returned);
+
+      const waiting = rejectedReturnsOf(returns, failures, actions, returnable);
 
       assert.deepEqual(
         Object.fromEntries(waiting.map(({ refundId, items }) => [refundId, items[0]?.quantity])),

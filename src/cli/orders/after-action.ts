@@ -35,8 +35,10 @@ export function toldOfDebt(
   const debt = order.debts?.find((one) => one.refundId === refundId);
   if (debt === undefined) return WAITING;
   const { next } = debt;
+  const reader =
+    isResolver && next.do === 'taken-on' ? ({ ...next, hasResolved: true } as const) : undefined;
   return {
-    words: instructionFor(debt, order, isResolver && next.do === 'taken-on' ? next : undefined),
+    words: instructionFor(debt, order, reader),
     isWaiting: next.do === 'wait' && (next.because === 'call' || next.because === 'read'),
   };
 }

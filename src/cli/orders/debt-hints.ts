@@ -36,10 +36,17 @@ function restockOptions(
 export function goodsHints(order: OrderDocument, refundId: string): string[] {
   const goods = goodsOf(order, refundId);
   if (!goods?.isDue) return [];
-  const options = restockOptions(order, goods.items, 0);
+  // With a new key, a second run would restock other units.
+  const options = [...restockOptions(order, goods.items, 0), '--key', `restock-${refundId}`];
   return [
     commandHint('To restock them', 'refund', order.orderId, ...options, '--operator'),
-    opsHint('If the customer is to have them', 'acknowledge', order.orderId, '--refund', refundId),
+    opsHint(
+      'If they have shipped or are to ship',
+      'acknowledge',
+      order.orderId,
+      '--refund',
+      refundId,
+    ),
   ];
 }
 

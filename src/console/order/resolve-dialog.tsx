@@ -12,7 +12,7 @@ const BEFORE_KEPT =
   'This moves no money, and you cannot reverse it. The amount can then no longer be refunded here, so refund it in the provider’s dashboard, unless someone already has.';
 
 const BEFORE_OUTSIDE =
-  'This moves no money, and you cannot reverse it. The amount then counts as returned, and only you pay it, such as by bank transfer. Pay only once the order tells you to.';
+  'This moves no money, and you cannot reverse it. The amount then counts as returned, and only you pay it, such as by bank transfer. Pay only once the order’s card says that you took it on.';
 
 export function ResolveDialog(props: CallDialogProps) {
   const { currency } = props.details.order;

@@ -65,10 +65,16 @@ const TO_RESOLVER: Voice = {
   takenOn: (next, money, checks) => [
     `You took on ${money(next.amount)} on ${timeInWords(next.at)}.`,
     ...checks,
-    `${payNow(next, money)}, unless you already have.`,
-    next.who === next.operator
-      ? 'Nobody else pays, even if they share your token.'
-      : 'Nobody else pays.',
+    `${payNow(next, money)}, unless you already have. Nobody else pays.`,
+  ],
+};
+
+const TO_SAME_TOKEN: Voice = {
+  ...TO_ANYONE,
+  takenOn: ({ amount, at, way }, money, checks) => [
+    `You took on ${money(amount)} on ${timeInWords(at)}, to pay ${WAYS[way]}.`,
+    ...checks,
+    'If that was a colleague with your token, only they pay.',
   ],
 };
 
@@ -87,6 +93,10 @@ export const instructionOf = (debt: Debt, currency: string): string =>
 /** What the operator of the debt's resolve is told. */
 export const resolverInstructionOf = (debt: Debt, currency: string): string =>
   inWords(debt, currency, TO_RESOLVER);
+
+/** What the user of its token is told, if the resolve has no name that would tell them from a colleague. */
+export const sameTokenInstructionOf = (debt: Debt, currency: string): string =>
+  inWords(debt, currency, TO_SAME_TOKEN);
 
 interface Naming {
   readonly namedRefunds?: readonly NamedRefund[];

@@ -178,7 +178,15 @@ export function withPayment(
   const facts = { order, refunds: refunds.map(toOwnRefund), record: payment };
   const account = accountOf(facts, (one) => refundIdOf(order.id, one));
   const returns = returnsIn(refunds, order.input);
-  const rejectedReturns = rejectedReturnsOf(returns, account.failedRefunds, order.moneyActions);
+  // A rejected refund returns nothing. One that fails later has returned its units all the same.
+  const returned = returns.filter(({ rejectedAt }) => !rejectedAt).flatMap(({ items }) => items);
+  const returnable = order.status === 'confirmed' ? withoutUnits(order.input.items, returned) : [];
+  const rejectedReturns = rejectedReturnsOf(
+    returns,
+    account.failedRefunds,
+    order.moneyActions,
+    returnable,
+  );
   const owed = account.debts.filter(({ state }) => state === 'failed').map((one) => one.refundId);
   const ofAccount = {
     'money-kept': account.money.amountKept > 0,
@@ -191,9 +199,6 @@ export function withPayment(
     ...order.attention.filter((value) => !(value in ofAccount)),
     ...(Object.keys(ofAccount) as (keyof typeof ofAccount)[]).filter((value) => ofAccount[value]),
   ].sort();
-  // A rejected refund returns nothing. One that fails later has returned its units all the same.
-  const returned = returns.filter(({ rejectedAt }) => !rejectedAt).flatMap(({ items }) => items);
-  const returnable = order.status === 'confirmed' ? withoutUnits(order.input.items, returned) : [];
   return { ...order, ...account, payment, returnable, rejectedReturns, attention };
 }
 
@@ -202,12 +207,19 @@ const returnsIn = (refunds: readonly RefundRow[], { items }: Order): Return[] =>
     .filter(
       (one) => one.input.restock && !(one.status === 'cancelled' && isWithdrawn(moneyStepOf(one))),
     )
-    .map(({ id, input, status, createdAt, updatedAt }) => ({
-      refundId: id,
-      items: input.items ?? items,
-      createdAt: new Date(createdAt),
-      rejectedAt: status === 'cancelled' ? new Date(updatedAt) : undefined,
+    .map((one) => ({
+      refundId: one.id,
+      items: one.input.items ?? items,
+      createdAt: new Date(one.createdAt),
+      rejectedAt: one.status === 'cancelled' ? rejectionTimeOf(one) : undefined,
     }));
+
+/** A row that was rebuilt after a restore has the time of that, and its step the time by a worker's clock. */
+function rejectionTimeOf(refund: RefundRow): Date {
+  const storedAt = new Date(refund.updatedAt);
+  const endedAt = new Date(moneyStepOf(refund)?.endedAt ?? storedAt);
+  return endedAt < storedAt ? endedAt : storedAt;
+}
 
 /** An order as it would be without one refund. The provider may have it already, if a restore has lost its row. */
 export function withoutRefund(

@@ -121,6 +121,28 @@ describe('the manual’s cancelUnshipped, for two mugs at $30', () => {
     });
   }
 
+  it('waits for a stuck return, and refunds all once that is withdrawn', async () => {
+    await place();
+    await stack.payment.faults([
+      { operation: 'refund', fault: 'error-before', status: 400, orderId, times: 1 },
+    ]);
+    const earlier = { amount: 1_000, restock: true, items: mugs(1) };
+    const { refundId } = await shop.orders.refund(orderId, earlier, {
+      idempotencyKey: 'earlier',
+      waitSeconds: 0,
+    });
+    await until(async () => (await shop.refunds.get(orderId, refundId)).needsAttention);
+
+    assert.equal(await cancel(), true);
+    await assertState([], 0);
+    const withdrawal = { token: 'ops-token', body: { why: 'the order is cancelled' } };
+    await stack.send(`/orders/${orderId}/refunds/${refundId}/withdraw`, withdrawal);
+    await until(async () => (await shop.refunds.get(orderId, refundId)).status === 'failed');
+    await runAgain();
+
+    await assertSettled([3_000]);
+  });
+
   it('cancels an open order', async () => {
     await place('pm_requires_action');
 

@@ -16,7 +16,7 @@ const SLOW_REFUNDS = { paymentMethod: 'pm_refund_pending' };
 const FAILED = { status: 'failed' };
 const SUCCEEDED = { status: 'succeeded' };
 const payOutside = (amount: string) =>
-  new RegExp(`You took on \\${amount} on .*, outside the provider`);
+  new RegExp(`You took on \\${amount} on .*, to pay outside the provider`);
 
 interface State {
   readonly arrange: () => Promise<unknown>;

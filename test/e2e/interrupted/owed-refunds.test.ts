@@ -75,13 +75,33 @@ describe('a rejected return of one of three units, without the capability change
     );
   });
 
+  it('keeps its unit beside a return of other money', async () => {
+    await send({ amount: 1_000, ...ONE, inAdditionTo: [refundId] });
+    assert.deepEqual(await toShip(), []);
+
+    await runPrinted('To refund it');
+    await end((await order.refunds())[2]!.refundId, 'succeeded');
+
+    await assertEnd(2);
+  });
+
+  it('stays restocked if a restore gives its row a later time', async () => {
+    await send({ replaces: refundId, ...ONE });
+
+    const rebuild = 'update order_refunds set updated_at = now() where refund_id = $1';
+    await stack.ordersPool.query(rebuild, [refundId]);
+
+    await assertEnd(1);
+  });
+
   it('stays in the list after a payment outside, until the printed command restocks it', async () => {
     await act(`refunds/${refundId}/resolve`, { paidOutside: true });
     await untilListed(['restock-due']);
     assert.deepEqual(await toShip(), []);
     assert.match(await order.statusText(), /You took on \$10.00/);
 
-    await runPrinted('To restock them');
+    const runAgain = await runPrinted('To restock them');
+    await runAgain();
 
     await assertEnd(1);
   });
@@ -91,7 +111,7 @@ describe('a rejected return of one of three units, without the capability change
     await untilListed(['restock-due']);
     assert.doesNotMatch(await order.statusText(), /Pay nothing/);
 
-    await runPrinted('If the customer is to have them');
+    await runPrinted('If they have shipped or are to ship');
 
     await assertEnd(0);
   });
@@ -138,12 +158,16 @@ describe('a rejected return of one of three units, without the capability change
   }
 
   /** Runs the command that `status` prints after these words. It does not wait for a refund. */
-  async function runPrinted(lead: string): Promise<void> {
+  async function runPrinted(lead: string): Promise<() => Promise<void>> {
     const { err } = await order.cli('status', order.orderId, '--operator');
     const [, line = ''] = new RegExp(`${lead}: npx order-saga (.*)`).exec(err) ?? assert.fail(err);
     const words = line.split(' ').map((word) => word.replace(/^['"]|['"]$/g, ''));
-    const result = await order.cli(...words, ...(words[0] === 'refund' ? ['--wait', '0'] : []));
-    assert.equal(result.exitCode, 0, result.err);
+    const run = async (): Promise<void> => {
+      const result = await order.cli(...words, ...(words[0] === 'refund' ? ['--wait', '0'] : []));
+      assert.equal(result.exitCode, 0, result.err);
+    };
+    await run();
+    return run;
   }
 
   async function act(path: string, fields: object = {}): Promise<void> {

@@ -397,7 +397,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
     await atProvider('refund-result', FAILED);
     await atProvider('refunds', { amount: 2_500, notify: false });
 
-    await assertRefused(/did not get \$5.00 .* Decide whether .*\(re_/);
+    await assertRefused(/did not get \$10.00 .* Decide whether .*\(re_/);
     await assertRefused(/returns no money/, { step: 'restock' });
   });
 
