@@ -548,7 +548,7 @@ describe('support console', function () {
     await open(stuck);
 
     await useTokens('demo-token', '');
-    await sees(main(), 'This token cannot act on it');
+    await sees(main(), 'This token cannot press Retry. Ask an operator');
     await open(confirmed);
     await press('Refund');
     await fillInAll(page);

@@ -364,7 +364,10 @@ describe('the money of an order of 3000 after a person steps in', () => {
       ]);
       assert.deepEqual(listed('failed'), []);
       await until(async () => (await order()).amountRefunded === 2_000);
-      assert.match((await retryAll()).out, new RegExp(`${held.refundId}: skipped. Not sent`));
+      assert.match(
+        (await retryAll()).out,
+        new RegExp(`${held.refundId}: skipped. Since it was requested`),
+      );
     });
 
     it('keeps its date, and so its guard, if the request is repeated after a restore', async () => {
