@@ -23,7 +23,7 @@ describe('a role that was granted the tables of the orders on 0.9.0', () => {
 
     const { rows } = await pool.query(
       `select tablename from pg_tables
-       where schemaname = 'public' and not has_table_privilege($1, tablename, 'insert')`,
+       where schemaname = 'public' and not has_table_privilege($1, schemaname || '.' || tablename, 'insert')`,
       [role],
     );
     assert.deepEqual(rows, []);

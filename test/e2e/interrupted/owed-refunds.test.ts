@@ -86,7 +86,7 @@ describe('a rejected return of one of three units, without the capability change
   });
 
   it('stays restocked if a restore gives its row a later time', async () => {
-    await send({ replaces: refundId, ...ONE });
+    await send({ replaces: refundId, amount: 1_000, ...ONE });
 
     const rebuild = 'update order_refunds set updated_at = now() where refund_id = $1';
     await stack.ordersPool.query(rebuild, [refundId]);
