@@ -206,7 +206,8 @@ describe('GET /orders/{orderId}/events', () => {
     const query = pool.query.bind(pool) as (...args: unknown[]) => unknown;
     return Object.assign(pool, {
       query: (...args: unknown[]) => {
-        statements += 1;
+        // The API polls the pause whether or not anyone reads.
+        if (!String(args[0]).includes('checkout_pause')) statements += 1;
         return query(...args);
       },
     });

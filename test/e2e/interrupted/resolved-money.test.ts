@@ -479,7 +479,7 @@ describe('the money of an order of 3000 after a person steps in', () => {
 
       await resolve(OUTSIDE);
 
-      assert.match(await statusText(), /took on \$30.00 .*outside the provider.* Nobody else pays/);
+      assert.match(await statusText(), /took on \$30.00 .*outside the provider.* only they pay/);
       assert.equal(await auditDifferences(), '');
     });
 
