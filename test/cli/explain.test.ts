@@ -88,7 +88,7 @@ describe('explain and doctor', () => {
         said.out,
         action === 'retry'
           ? /compensation is retried now/
-          : /is stored\.\n(Wait:|Pay \S+ now,) [^\n]+\n$/,
+          : /is stored\.\n(Wait:|You took on .* Pay \S+ now,) [^\n]+\n$/,
       );
       await ended(stack, orderId);
 
@@ -253,7 +253,7 @@ describe('explain and doctor', () => {
     assert.equal(text.exitCode, 0, text.out);
     assert.match(text.out, /^ok +payment provider +demo: no money moves$/m);
     // Earlier tests leave unpaid resolves on this shared stack. orders/payment-mirror.test.ts tests that check.
-    assert.match(text.out, /\n(?:31 ok, 0|30 ok, 1) to look at, 0 failed\n$/);
+    assert.match(text.out, /\n(?:32 ok, 0|31 ok, 1) to look at, 0 failed\n$/);
     const { isSound, checks } = jsonOf(json) as {
       isSound: boolean;
       checks: { name: string; state: string }[];

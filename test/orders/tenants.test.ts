@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type pg from 'pg';
 import type { Order } from '../../src/domain/order.ts';
 import type { KeyedRequest, RowWrites } from '../../src/saga/postgres/records.ts';
+import { checkAccounts } from '../../src/orders/store/account-checks.ts';
 import { ORDERS_TABLE } from '../../src/orders/store/order-rows.ts';
 import { createRecords } from '../../src/saga/postgres/records.ts';
 import { readFailingCalls, withOpenWork } from '../../src/orders/store/open-work.ts';
@@ -391,6 +392,7 @@ describe('every statement on idempotency records and orders', () => {
     await stores.orders.withUnreadablePayment(7);
     await stores.orders.mirrorHealth();
     await readFailingCalls(recording(database.pool, executed));
+    await checkAccounts(recording(database.pool, executed), LIMITS);
     await withOpenWork(recording(database.pool, executed), [owned.orderId]);
     const payments = createPaymentStore(recording(database.pool, executed), LIMITS);
     await payments.requestOutdated();
