@@ -2,7 +2,6 @@ import { Type } from 'typebox';
 import { documentOfRow } from '../../orders/documents.ts';
 import type { HttpApp } from '../../platform/http/app.ts';
 import { Problem } from '../../platform/http/problem.ts';
-import { wasNull } from '../hooks/clean-requests.ts';
 import { jsonResponse } from '../openapi/responses.ts';
 import { decisionOf, withdrawRefund } from '../money/refund-decisions.ts';
 import { refundRequest } from '../money/refund-resolves.ts';
@@ -124,8 +123,6 @@ export function addMoneyDecisionRoutes(app: HttpApp, context: RouteContext): voi
     async (request) => {
       const order = await readOrder(request, request.params.orderId);
       const by = resolverOf(authentication.operatorOf(request), request.body);
-      // A lookup that has found no refund must not clear an overpayment.
-      if (wasNull(request, 'refundId')) throw invalid('body/refundId must not be null.');
       await decisions.record(order, ({ id: orderId, overpaid: causes, rejectedReturns }) => {
         const { refundId } = request.body;
         if (refundId === undefined && causes.length > 0)

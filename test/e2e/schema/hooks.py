@@ -5,10 +5,15 @@ import re
 
 import schemathesis
 
+DATES = ("createdFrom", "createdTo", "changedFrom")
+
 
 @schemathesis.hook
 def before_call(context, case, kwargs):
-    if case.meta is None or case.meta.generation.mode.is_negative:
+    if case.meta is None:
+        return
+    if case.meta.generation.mode.is_negative:
+        spoil_lenient_values(case.query or {})
         return
     body = written_plainly(case.body)
     if isinstance(body, dict) and isinstance(body.get("items"), list):
@@ -41,9 +46,17 @@ def before_call(context, case, kwargs):
         body = {**body, "step": "payment"}
     if body != case.body or repr(body) != repr(case.body):
         case.body = body
-    for name in ("createdFrom", "createdTo", "changedFrom"):
+    for name in DATES:
         if case.query and case.query.get(name):
             case.query[name] = on_a_real_day(case.query[name])
+
+
+def spoil_lenient_values(query):
+    """The API accepts more than these types do: an empty value, and a date in other forms."""
+    for name in ("limit", "attention", *DATES):
+        value = query.get(name)
+        if value == "" or name in DATES and re.match(r"\d{4}", str(value)):
+            query[name] = "wrong"
 
 
 def on_a_real_day(moment):
