@@ -21,6 +21,10 @@ export function withoutUnits(items: Items, taken: Items): OrderItem[] {
     .filter(({ quantity }) => quantity > 0);
 }
 
+/** The units of `items` that `others` has too. */
+export const commonUnits = (items: Items, others: Items): OrderItem[] =>
+  withoutUnits(items, withoutUnits(items, others));
+
 /** Whether two lists have the same units, in any order. */
 export const areSameUnits = (one: Items, other: Items): boolean =>
   one.length === other.length &&

@@ -1,6 +1,7 @@
 /** The goods of a return whose money the provider has rejected. They stay in `returnable`, and must not ship. */
+import { isOtherMoney } from './account/index.ts';
 import type { FailedRefund, MoneyAction } from './account/index.ts';
-import { withoutUnits } from './items.ts';
+import { commonUnits, withoutUnits } from './items.ts';
 import type { OrderItem } from './order.ts';
 
 /** A refund with `restock`, unless its call was withdrawn. */
@@ -50,7 +51,7 @@ export function rejectedReturnsOf(
   // Other money may have restocked the order's last cup.
   let free = returnable;
   return [...waiting].flatMap(([refundId, units]) => {
-    const items = withoutUnits(units, withoutUnits(units, free));
+    const items = commonUnits(units, free);
     free = withoutUnits(free, items);
     return items.length > 0 ? { refundId, items } : [];
   });
@@ -76,9 +77,9 @@ export function rejectedReturnsOf(
         ),
       )
       .map((one) => one.refundId);
-    const isOtherMoney = (id: string): boolean =>
-      actions.some((one) => one.refundId === id && one.inAdditionTo?.includes(refundId));
-    const others = isWithdrawn ? [] : [...waiting.keys()].filter((id) => !isOtherMoney(id));
+    const others = isWithdrawn
+      ? []
+      : [...waiting.keys()].filter((id) => !isOtherMoney(actions, id, refundId));
     return new Set([...replaced, ...others]);
   }
 }

@@ -1,5 +1,5 @@
 /** How an operator withdraws a refund, or says what has paid a failed one. */
-import { partsOfDecision } from '../../domain/account/index.ts';
+import { isOtherMoney, partsOfDecision } from '../../domain/account/index.ts';
 import type { Debt } from '../../domain/account/index.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
 import type { RefundDocument } from '../../orders/documents.ts';
@@ -84,10 +84,11 @@ export function decisionsOfRefund(
   );
   if (index >= 0) throw invalid(`body/inAdditionTo/${index} is not a failed refund of this order.`);
   // A request whose workflow did not start has kept its decisions.
-  const isDecided = (id: string): boolean =>
-    order.moneyActions.some((one) => one.refundId === id && one.inAdditionTo?.includes(refundId));
   return [...new Set(failedIds)]
-    .filter((id) => debtIn(order, id)?.state === 'failed' && !isDecided(id))
+    .filter(
+      (id) =>
+        debtIn(order, id)?.state === 'failed' && !isOtherMoney(order.moneyActions, id, refundId),
+    )
     .map((id) => ({ action: 'decide', refundId: id, ...by, inAdditionTo: [refundId] }));
 }
 

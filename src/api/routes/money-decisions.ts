@@ -15,7 +15,7 @@ import {
   resolverOf,
   RETRY_FIELDS,
 } from '../schemas/operator-actions.ts';
-import { refundId as refundIdField } from '../schemas/refund.ts';
+import { refundIdField } from '../schemas/refund.ts';
 import type { RouteContext } from './context.ts';
 import { readRefund, RefundParams } from './refund-reads.ts';
 

@@ -1,10 +1,10 @@
 import { Type } from 'typebox';
 import { LARGEST_AMOUNT, ORDER_LIMITS } from '../../domain/limits.ts';
+import { refundId } from '../../orders/schema-parts.ts';
 import { closed, optional, optionalText, Who } from './common.ts';
 import { itemList } from './items.ts';
 
-export const refundId = (description: string) =>
-  Type.String({ pattern: '^REF-[0-9a-f]{32}$', description });
+export const refundIdField = (description: string) => Type.String({ ...refundId, description });
 
 export const RefundBody = Type.Object(
   {
@@ -31,12 +31,12 @@ export const RefundBody = Type.Object(
         'The units to restock. Valid only with `restock` and `amount`. Default: all that are still out.',
     }),
     replaces: optional(
-      refundId(
+      refundIdField(
         'The ID of the failed refund that this one pays. It gets `409 refund-not-owed` for a larger amount than that still owes, and while an operator must decide whether a later refund has paid it. It restocks nothing by itself.',
       ),
     ),
     inAdditionTo: optional(
-      Type.Array(refundId('The ID of a failed refund.'), {
+      Type.Array(refundIdField('The ID of a failed refund.'), {
         maxItems: 1_000,
         description:
           'The failed refunds that this one does not pay. They stay owed. Without this field or `replaces`, an operator must decide that.',

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { OrderSagaError } from '../../client/index.ts';
 import { goodsOf } from '../../client/rejected-returns.ts';
 import type { Debt } from '../../domain/account/index.ts';
-import { unitsInWords, withoutUnits } from '../../domain/items.ts';
+import { commonUnits, unitsInWords } from '../../domain/items.ts';
 import { ORDER_LIMITS } from '../../domain/limits.ts';
 import { formatMoney } from '../../domain/money.ts';
 import { instructionOf } from '../../domain/money-words/debt-words.ts';
@@ -53,7 +53,7 @@ export function RefundDialog(props: RefundDialogProps) {
   // The order may have less left by now than the user has entered.
   const text = hasAmount ? typed : '0';
   const restock = (wantsRestock || !hasAmount) && returnable.length > 0;
-  const chosen = withoutUnits(wanted, withoutUnits(wanted, returnable));
+  const chosen = commonUnits(wanted, returnable);
   const money = (minor: number): string => formatMoney(minor, currency);
 
   function replacedIn({ order }: OrderDetails): Debt | undefined {

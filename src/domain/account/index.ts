@@ -32,7 +32,7 @@ export { partsOfDecision } from './debts/failed-refunds.ts';
 export type { FailedRefund } from './debts/failed-refunds.ts';
 export { namedRefundsOf } from './debts/named-refunds.ts';
 export type { AnyRefund } from './debts/refund-attempts.ts';
-export { MONEY_ACTIONS, OVERPAID_CAUSES } from './facts/money-actions.ts';
+export { isOtherMoney, MONEY_ACTIONS, OVERPAID_CAUSES } from './facts/money-actions.ts';
 export type { MoneyAction, Overpayment } from './facts/money-actions.ts';
 export { followsOwnCall, viewAt, withDisputeTime } from './facts/older-data.ts';
 export { amountCapturedOf } from './facts/order-facts.ts';

@@ -13,7 +13,7 @@ import type { PaymentRecord } from '../facts/payment-record.ts';
 import { termsOf } from '../facts/resolve-terms.ts';
 import type { Allocation } from './allocate.ts';
 import { isRefundedSince } from './matched-refunds.ts';
-import { listOf, totalByOperator } from './resolve-covers.ts';
+import { linkedIdsOf, totalByOperator } from './resolve-covers.ts';
 import type { Cover } from './resolve-covers.ts';
 
 export interface Money {
@@ -110,7 +110,7 @@ function claimedParts({ covers, finalCovers, heldParts, unused }: Allocation): P
   const ofResolves = [...finalCovers.refunds].flatMap(([id, { parts = [], isReleased }]) =>
     covers.refunds.has(id) || isReleased ? [] : parts,
   );
-  const linkedIds = listOf(covers).map(({ linked, parts }) => (parts ? undefined : linked?.id));
+  const linkedIds = linkedIdsOf(covers);
   // After a restore, the view may lack a resolve's part.
   return [...heldParts, ...ofResolves].filter(
     ({ id }) => unused.has(id) && !linkedIds.includes(id),

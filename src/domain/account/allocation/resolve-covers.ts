@@ -162,6 +162,10 @@ export function whyOwedAgain({ linked, dispute }: Cover): string | undefined {
 export const listOf = ({ refunds, compensation, settlements }: Covers): Cover[] =>
   [...refunds.values(), compensation ?? [], ...settlements].flat();
 
+/** The provider's refunds that count whole for a resolve. */
+export const linkedIdsOf = (covers: Covers): string[] =>
+  listOf(covers).flatMap(({ linked, parts }) => (linked && !parts ? linked.id : []));
+
 /** The parts of dashboard refunds that resolves have taken. */
 export const partsOf = (covers: Iterable<Cover>): ReportedRefund[] =>
   [...covers].flatMap(({ parts = [] }) => parts);

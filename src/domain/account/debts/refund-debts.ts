@@ -6,7 +6,7 @@ import { isLive } from '../../refund.ts';
 import type { Allocation } from '../allocation/allocate.ts';
 import { dueOfResolve } from '../allocation/held-resolves.ts';
 import type { Money } from '../allocation/order-money.ts';
-import { listOf } from '../allocation/resolve-covers.ts';
+import { linkedIdsOf } from '../allocation/resolve-covers.ts';
 import type { Cover } from '../allocation/resolve-covers.ts';
 import { amountIn } from '../facts/money-actions.ts';
 import { dashboardRefundsFor } from '../facts/order-facts.ts';
@@ -82,7 +82,7 @@ function afterResolve(
 /** The refunds that may have paid what an operator has taken on, such as $6 and $4 in the dashboard for $10. */
 function rivalsOf(allocation: Allocation, own: OwnRefund): string[] {
   const { record, unused, heldParts, finalCovers } = allocation;
-  const linked = listOf(finalCovers).flatMap(({ linked, parts }) => (parts ? [] : linked?.id));
+  const linked = linkedIdsOf(finalCovers);
   const atProvider = dashboardRefundsFor(own, record)
     .filter(isLive)
     .map(({ id }) => id)

@@ -44,3 +44,11 @@ export const amountIn = (parts: readonly Part[], refundId: string): number =>
 /** The parts of refunds that operators have declared to be the money of failed ones. */
 export const decidedParts = (actions: readonly MoneyAction[] = []): Part[] =>
   actions.flatMap(({ paidBy = [] }) => paidBy);
+
+/** Whether a decision says that a refund does not pay the failed one. */
+export const isOtherMoney = (
+  actions: readonly MoneyAction[],
+  failedId: string,
+  refundId: string,
+): boolean =>
+  actions.some((one) => one.refundId === failedId && one.inAdditionTo?.includes(refundId));
