@@ -50,7 +50,16 @@ const TIME = {
   timeZoneName: 'short',
 } as const;
 
-const timeInWords = (at: string): string => new Date(at).toLocaleString('en-GB', TIME);
+/** It is slow to create, so that happens once, and not at the start of each command. */
+let timeFormat: Intl.DateTimeFormat | undefined;
+
+function timeInWords(at: string): string {
+  // oxlint-disable-next-line local/no-module-state -- A formatter depends on nothing but its options.
+  timeFormat ??= new Intl.DateTimeFormat('en-GB', TIME);
+  const time = new Date(at);
+  // A resolve that was signalled through Temporal alone may have any text as its time, and `format` would throw.
+  return Number.isNaN(time.getTime()) ? String(time) : timeFormat.format(time);
+}
 
 const TO_ANYONE: Voice = {
   takenOn: ({ who, amount, at, way }, money, checks) => [
