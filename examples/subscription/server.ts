@@ -23,7 +23,7 @@ app.post<{ Body: { email: string; plan: string } }>(
   async ({ headers, body }, reply) => {
     const { 'idempotency-key': key, prefer } = headers;
     const response = await subscriptions.submit(
-      { tenant, key, prefer, route: '/subscriptions', body },
+      { tenant, scope: 'subscribe', key, prefer, route: '/subscriptions', body },
       (id) => ({ id, email: body.email, plan: body.plan }),
     );
     return reply.code(response.status).headers(response.headers).send(response.body);

@@ -1,4 +1,4 @@
-import { defineSaga, repairWorkflow, sagaWorkflow } from '@order-saga/core/workflow';
+import { defineSaga, sagaWorkflow } from '@order-saga/core/workflow';
 import type { activities } from './activities.ts';
 
 export interface Subscription {
@@ -9,7 +9,6 @@ export interface Subscription {
 
 export const subscriptionSaga = defineSaga<Subscription, typeof activities>()({
   workflow: 'subscribe',
-  repair: 'repairSubscription',
   independentCompensations: true,
   steps: {
     payment: { run: 'charge', compensate: 'refund' },
@@ -33,6 +32,3 @@ export const subscribe = sagaWorkflow(subscriptionSaga, async (saga, { id, email
   await saga.step('approval', { id, plan });
   await saga.step('account', { id, email });
 });
-
-export const repairSubscription = repairWorkflow(subscriptionSaga);
-export { purgeRecords, reconcileSagas } from '@order-saga/core/workflow';

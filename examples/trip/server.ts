@@ -35,6 +35,7 @@ const server = express()
     const { status, headers, body } = await trips.submit(
       {
         tenant,
+        scope: 'book-trip',
         key: req.get('idempotency-key'),
         prefer: req.get('prefer'),
         route: '/trips',

@@ -1,9 +1,4 @@
-import {
-  afterCommitWorkflow,
-  defineSaga,
-  repairWorkflow,
-  sagaWorkflow,
-} from '@order-saga/core/workflow';
+import { defineSaga, sagaWorkflow } from '@order-saga/core/workflow';
 import type { activities } from './activities.ts';
 
 export type Trip = { id: string; email: string; city: string; passengers: string[] };
@@ -20,7 +15,6 @@ const booking = {
 // The tickets depend on the flight, and must be cancelled before it. So the compensations keep their strict order.
 export const tripSaga = defineSaga<Trip, typeof activities, References>()({
   workflow: 'bookTrip',
-  repair: 'repairTrip',
   steps: {
     flight: booking,
     hotel: booking,
@@ -56,7 +50,3 @@ export const bookTrip = sagaWorkflow(tripSaga, async (saga, { id, city }) => {
     car: car?.ref ?? null,
   };
 });
-
-export const repairTrip = repairWorkflow(tripSaga);
-export const bookTripAfterCommit = afterCommitWorkflow(tripSaga);
-export { purgeRecords, reconcileSagas } from '@order-saga/core/workflow';

@@ -4,11 +4,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
-import { Client, Connection } from '@temporalio/client';
+import { Client, Connection, ScheduleNotFoundError } from '@temporalio/client';
 import { build } from 'esbuild';
 import { freePort } from '../../../src/platform/http/free-port.ts';
 import ENTRY_POINTS from '../../../src/saga/entry-points.json' with { type: 'json' };
-import { untilScheduled } from '../../support/background.ts';
 import { assertNoDeadLinks } from '../../support/markdown.ts';
 import { createProject, installExample, lintTarball, runIn } from '../../support/packages.ts';
 import type { Project } from '../../support/packages.ts';
@@ -156,15 +155,23 @@ describe('@order-saga/core, installed in the subscription example,', function ()
     assert.equal(await seatsLeft(), seats);
   });
 
-  it('has created its Schedules, and exits on Ctrl-C', async () => {
-    const connection = await Connection.connect(await sharedTemporal());
-    const client = new Client({ connection });
-    for (const type of ['reconcileSagas', 'purgeRecords']) {
-      const { action } = await untilScheduled(client, `${type}-subscriptions`);
-      assert.equal(action.workflowType, type);
-    }
-    await connection.close();
+  it('purges expired records when its lease is due, without a Schedule', async () => {
+    const { pool } = database;
+    await server?.stop('SIGKILL');
+    const leases = await pool.query("delete from saga_leases where name like 'purge/%'");
+    const records = await pool.query("update saga_requests set expires_at = now() - interval '1s'");
+    assert.deepEqual([leases.rowCount, records.rowCount], [1, 4]);
 
+    await start();
+
+    await until(async () => (await pool.query('select from saga_requests')).rowCount === 0);
+    const connection = await Connection.connect(await sharedTemporal());
+    const schedule = new Client({ connection }).schedule.getHandle('purgeRecords-subscriptions');
+    await assert.rejects(schedule.describe(), ScheduleNotFoundError);
+    await connection.close();
+  });
+
+  it('exits on Ctrl-C', async () => {
     await server?.stop('SIGINT');
 
     assert.equal(server?.child.exitCode, 0);
