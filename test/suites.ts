@@ -65,6 +65,7 @@ const SUITES = {
     ['e2e/compatibility/library', 'e2e/packages/'],
     // These mostly wait.
     ['saga/backlog'],
+    ['saga/pivot', 'saga/pivot-contract'],
     ['e2e/waiting-orders'],
     ['e2e/interrupted/stuck-sagas.model'],
     ['e2e/stopped-workflow'],
@@ -124,6 +125,7 @@ const SUITES = {
       'saga/library',
       'saga/lost-results',
       'saga/neighbours',
+      'saga/one-export',
       'saga/operator-handler',
       'saga/reconcile',
       'saga/replay',
@@ -183,6 +185,7 @@ const SUITES = {
     ['e2e/rate-limits', 'e2e/hosted-postgres', 'e2e/go-live', 'e2e/rotated-password'],
     [
       'e2e/packages/trip',
+      'e2e/packages/domain-sale',
       'e2e/packages/jest',
       'saga/test-kit',
       'saga/test-kit-irreversible',
@@ -190,7 +193,7 @@ const SUITES = {
       'workflows/traced-replay',
       'repo/checkout',
     ],
-    ['e2e/restores'],
+    ['e2e/restores', 'saga/pivot.random'],
     // These run many more stories than in `quick`.
     ['domain/account.property', 'domain/order-money.property'],
     [NEEDS_QUIET],

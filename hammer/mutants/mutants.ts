@@ -5,6 +5,7 @@ import type { Mutant } from './mutant.ts';
 import { OPERATOR_MUTANTS } from './operator-mutants.ts';
 import { HELD_CALL_MUTANTS } from './held-call-mutants.ts';
 import { OUTDATED_RUN_MUTANTS } from './outdated-run-mutants.ts';
+import { PIVOT_MUTANTS } from './pivot-mutants.ts';
 import { RECORD_MUTANTS } from './record-mutants.ts';
 import { REFUND_MUTANTS } from './refund-mutants.ts';
 import { SAGA_MUTANTS } from './saga-mutants.ts';
@@ -20,4 +21,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...RECORD_MUTANTS,
   ...DECISION_MUTANTS,
   ...ADAPTER_MUTANTS,
+  ...PIVOT_MUTANTS,
 ];

@@ -68,7 +68,12 @@ const ACCOUNT = 'src/domain/account';
 const ACCOUNT_INDEX = `${ACCOUNT}/index.ts`;
 const MONEY_WORDS = 'src/domain/money-words';
 
-const EXAMPLE_PROJECTS = ['examples/storefront', 'examples/subscription', 'examples/trip'];
+const EXAMPLE_PROJECTS = [
+  'examples/domain-sale',
+  'examples/storefront',
+  'examples/subscription',
+  'examples/trip',
+];
 
 export const layers: Rule = {
   create(context) {

@@ -23,8 +23,9 @@ describe('remoteStep', () => {
   });
   after(() => database.drop());
 
-  function open(has: 'find' | 'keys' | 'nothing') {
-    const vendor = createVendor(has === 'keys');
+  function open(has: 'find' | 'keys' | 'both' | 'nothing') {
+    const hasKeys = has === 'keys' || has === 'both';
+    const vendor = createVendor(hasKeys);
     const key = randomUUID();
     /** What happens to the next calls. */
     const faults: ((book: () => Promise<{ ref: string }>) => Promise<{ ref: string }>)[] = [];
@@ -32,8 +33,8 @@ describe('remoteStep', () => {
       run: ({ what }, call) =>
         (faults.shift() ?? ((book) => book()))(() => vendor.book(call.key, what)),
       compensate: vendor.cancel,
-      ...(has === 'find' && { find: vendor.find }),
-      ...(has === 'keys' && { keyTtlSeconds: 3_600 }),
+      ...((has === 'find' || has === 'both') && { find: vendor.find }),
+      ...(hasKeys && { keyTtlSeconds: 3_600 }),
     };
     const step = remoteStep(database.pool, party);
     const attempt = (more?: Partial<StepAttempt>): StepAttempt => ({
@@ -251,6 +252,46 @@ describe('remoteStep', () => {
     await compensate();
 
     assert.deepEqual([vendor.bookings, faults], [[], []]);
+  });
+
+  const FINAL = { retries: { count: 0, finalTypes: ['SoldOut'] } };
+
+  for (const has of ['keys', 'both'] as const) {
+    it(`holds back a rejection that no compensation follows, until an earlier call has settled: ${has}`, async () => {
+      const [arrived, gone] = [open(has), open(has)];
+      for (const { lose, faults, run } of [arrived, gone]) {
+        await lose('request');
+        faults.push(soldOut);
+        await assert.rejects(run('room', FINAL), SETTLING);
+      }
+
+      await arrived.vendor.book(arrived.key);
+      gone.faults.push(soldOut);
+      await Promise.all([arrived.pass('61 s'), gone.pass('61 s')]);
+
+      assert.equal((await arrived.run('room', FINAL)).ref, 'B0');
+      await assert.rejects(gone.run('room', FINAL), { type: 'SoldOut' });
+      assert.deepEqual([arrived.vendor.live(), gone.vendor.live()], [1, 0]);
+    });
+  }
+
+  it('also holds it back for a call that has begun later', async () => {
+    const { faults, run } = open('keys');
+    const [first, second, begun] = [gate(), gate(), [gate(), gate()] as const];
+    faults.push(
+      () => (begun[0].open(), first.pass().then(soldOut)),
+      (book) => (begun[1].open(), second.pass().then(book)),
+    );
+    const rejected = run('room', FINAL);
+    await begun[0].pass();
+    const booked = run('room', FINAL);
+    await begun[1].pass();
+
+    first.open();
+    await assert.rejects(rejected, SETTLING);
+    second.open();
+
+    assert.deepEqual([await booked, await run('room', FINAL)], [{ ref: 'B0' }, { ref: 'B0' }]);
   });
 
   it('cancels a call that returns after its compensation has ended', async () => {

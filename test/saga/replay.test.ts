@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { historyFiles } from '../support/history-files.ts';
 import { itReplays } from '../support/stored-replays.ts';
 import { tripBundle } from '../support/trip-bundle.ts';
-import { TOUR_HISTORIES, TOUR_RECORDINGS } from './histories/recordings.ts';
+import { SALE_RECORDINGS, TOUR_HISTORIES, TOUR_RECORDINGS } from './histories/recordings.ts';
 
 const files = historyFiles(TOUR_HISTORIES);
 
@@ -10,7 +10,7 @@ describe('replay of the library’s stored histories', () => {
   itReplays(TOUR_HISTORIES, files, tripBundle);
 
   it('has each recording', () => {
-    const missing = Object.keys(TOUR_RECORDINGS).filter(
+    const missing = Object.keys({ ...TOUR_RECORDINGS, ...SALE_RECORDINGS }).filter(
       (name) => !files.some((file) => file.endsWith(`/${name}.json`)),
     );
 

@@ -183,7 +183,7 @@ describe('a saga’s steps', () => {
 
   for (const [body, error] of [
     [{ guests: ['Mallory'] }, /`response` of bookTour threw: no such guest/],
-    [{ twist: 'commits too much' }, /can commit a result of 262144 bytes/],
+    [{ twist: 'commits too much' }, /result of bookTour has \d+ bytes, and the limit is 262144/],
   ] as const) {
     it(`show why they cannot commit, and can still be cancelled: ${error.source}`, async () => {
       expectBug(error);

@@ -98,3 +98,10 @@ export {
   repairStay,
   repairTour,
 } from './tour-workflows.ts';
+export {
+  giveDomain,
+  repairSaleByHand,
+  sellByHand,
+  sellByHandAfterCommit,
+  sellDomain,
+} from './sale-workflows.ts';

@@ -41,6 +41,7 @@ export const interventionOf = ({
   who,
   operator,
   why,
+  outcome,
   at,
   terms,
 }: Intervention): Intervention => ({
@@ -48,6 +49,7 @@ export const interventionOf = ({
   who,
   ...(operator && { operator }),
   why,
+  ...(outcome && { outcome }),
   at,
   ...(terms && { terms }),
 });

@@ -1,7 +1,7 @@
 /** The Fastify plugin that maps an `Idempotency-Key` to one saga. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import fastifyPlugin from 'fastify-plugin';
-import type { BoundSaga, BoundWorkflow } from '../client/bound-saga.ts';
+import type { AnySaga, BoundWorkflow } from '../client/bound-saga.ts';
 import { defaultError } from '../client/start/problems.ts';
 import type { StartProblem } from '../client/start/problems.ts';
 import { startAndRespond, isRepeated, keyedRequestOf } from '../client/start/respond.ts';
@@ -47,7 +47,7 @@ declare module 'fastify' {
      *
      * @param owner the `tenant` and `scope` that the route passes to `startOnce`.
      */
-    isRepeat<Input>(saga: BoundSaga<Input>, owner?: Owner): Promise<boolean>;
+    isRepeat<Input>(saga: AnySaga<Input>, owner?: Owner): Promise<boolean>;
   }
   interface FastifyReply {
     /**
@@ -56,7 +56,7 @@ declare module 'fastify' {
      * @param inputOf builds the saga's input for a new id.
      */
     startOnce<Input>(
-      saga: BoundSaga<Input> | BoundWorkflow<Input>,
+      saga: AnySaga<Input> | BoundWorkflow<Input>,
       inputOf: (id: string) => NoInfer<Input>,
       options?: StartOnceOptions<NoInfer<Input>>,
     ): Promise<FastifyReply>;

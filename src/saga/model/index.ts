@@ -31,6 +31,7 @@ export type {
   KeyProblem,
   Limits,
   Pending,
+  PivotOutcome,
   RecordRef,
   SagaDefinition,
   SagaOutcome,

@@ -7,7 +7,7 @@ import type { SupportTables } from './table.ts';
 
 export type Ref = Pick<SagaRef, 'tenant' | 'id'>;
 
-/** What is stored of a compensation, or of a forward-only saga's step. */
+/** What is stored of a compensation, a pivot, or a forward-only saga's step. */
 export interface StoredCall {
   readonly step: string;
   /** An operator has resolved it, so no attempt gets a lease. */
@@ -50,9 +50,12 @@ export interface AttemptEnd {
 
 export type Calls = ReturnType<typeof createCalls>;
 
+/** Only a saga with a pivot uses the column `outcome`, so no other needs it in a table of its own. */
+type Tables = Required<SupportTables> & { readonly hasOutcomes: boolean };
+
 /** @param saga the workflow type. */
-export function createCalls(tables: Required<SupportTables>, saga: string) {
-  const sql = statementsOn(tables);
+export function createCalls(tables: Tables, saga: string) {
+  const sql = statementsOn(tables, extraColumnsOf(tables));
   const run = <Row extends object>(db: Queryable, text: string, ref: Ref, ...values: unknown[]) =>
     db.query<Row>(prepared(text, [saga, ref.tenant, ref.id, ...values]));
 
@@ -76,7 +79,7 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
       added: Omit<OperatorAction, 'nth'>,
       isSignalled: boolean,
     ) {
-      const { step, action, who, operator = null, why, at, terms = null } = added;
+      const { step, action, who, operator = null, why, at, terms = null, outcome = null } = added;
       const values = [step, action, who, operator, why, isTime(at) ? at : null, isSignalled];
       await run(
         tx,
@@ -84,6 +87,7 @@ export function createCalls(tables: Required<SupportTables>, saga: string) {
         ref,
         ...values,
         ...(tables.hasTerms ? [terms && JSON.stringify(terms)] : []),
+        ...(tables.hasOutcomes ? [outcome] : []),
       );
     },
 
@@ -142,7 +146,13 @@ const NOW = 'extract(epoch from clock_timestamp())';
 /** Whether an entry of `leases` is live. A lease that begins in the future was taken while the clock was ahead. */
 export const IS_LIVE = `${NOW} between (value -> 0)::numeric and (value -> 1)::numeric`;
 
-const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => ({
+/** The columns of `actions` that only some sagas use. */
+const extraColumnsOf = ({ hasTerms, hasOutcomes }: Tables): string[] => [
+  ...(hasTerms ? ['terms'] : []),
+  ...(hasOutcomes ? ['outcome'] : []),
+];
+
+const statementsOn = ({ actions, calls }: Tables, extra: readonly string[]) => ({
   read: `
     select (
       select json_agg(c) from (
@@ -153,14 +163,14 @@ const statementsOn = ({ actions, calls, hasTerms }: Required<SupportTables>) => 
     ) as calls, (
       select json_agg(a order by "actionId") from (
         select action_id as "actionId", is_signalled as "isSignalled", step, action, who, operator, why, at,
-          ${hasTerms ? 'terms,' : ''}
+          ${extra.map((column) => `${column},`).join(' ')}
           row_number() over (partition by step, action, who, operator, why order by action_id) as nth
         from ${actions} where ${OF_SAGA}) a
     ) as actions`,
 
   addAction: `
-    insert into ${actions} (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled${hasTerms ? ', terms' : ''})
-    values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, clock_timestamp()), $10${hasTerms ? ', $11' : ''})`,
+    insert into ${actions} (saga, tenant, saga_id, step, action, who, operator, why, at, is_signalled${extra.map((column) => `, ${column}`).join('')})
+    values ($1, $2, $3, $4, $5, $6, $7, $8, coalesce($9, clock_timestamp()), $10${extra.map((_, index) => `, $${11 + index}`).join('')})`,
 
   setTerms: `update ${actions} set terms = $5 where ${OF_SAGA} and action_id = $4`,
 

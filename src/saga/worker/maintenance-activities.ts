@@ -1,5 +1,5 @@
 import { cancellationSignal, heartbeat, log } from '@temporalio/activity';
-import type { BoundSaga } from '../client/bound-saga.ts';
+import type { AnySaga } from '../client/bound-saga.ts';
 import { purgeOnce } from '../client/purge.ts';
 import { reconcileOnce } from '../client/recovery/reconciler.ts';
 import type { MaintenanceOptions } from '../client/recovery/reconciler.ts';
@@ -10,7 +10,7 @@ const HEARTBEAT_EVERY_MS = 10_000;
 
 /** The activities of the two Schedules. */
 export const createMaintenance = (
-  sagas: readonly BoundSaga[],
+  sagas: readonly AnySaga[],
   options: MaintenanceOptions,
 ): MaintenanceActivities => ({
   reconcile: () => reconcileOnce(sagas, { ...options, log, checkIn: checkingIn() }),

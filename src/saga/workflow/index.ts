@@ -10,5 +10,5 @@ export type {
 } from '../common/index.ts';
 export { afterCommitWorkflow, forwardWorkflow } from './forward.ts';
 export { purgeRecords, reconcileSagas } from './maintenance.ts';
-export type { Saga, SagaSteps } from './saga-types.ts';
+export type { Pivoted, Saga, SagaSteps } from './saga-types.ts';
 export { openSaga, repairWorkflow, sagaWorkflow } from './workflows.ts';

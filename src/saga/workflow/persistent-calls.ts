@@ -11,6 +11,7 @@ import {
 import {
   actionOfSignal,
   actionsIn,
+  fitsStep,
   headStartMs,
   isSettled,
   isStoredAction,
@@ -34,8 +35,8 @@ import { messageOf } from './progress.ts';
 import type { Progress } from './progress.ts';
 
 /**
- * Accepts operator signals, and returns the function that makes calls which must not fail: compensations, or the
- * steps of a forward-only saga. One that is rejected, or fails for too long, is stuck and needs an operator.
+ * Accepts operator signals, and returns the function that makes calls which must not fail: compensations, a
+ * pivot, or the steps of a forward-only saga. One that is rejected, or fails for too long, is stuck and needs an operator.
  * Other runs may be making the same calls, so how a stuck one is settled is what Postgres returns.
  */
 export function openPersistentCalls(
@@ -59,6 +60,11 @@ export function openPersistentCalls(
       );
       const { step } = received;
       const isStuck = inbox.has(step) && progress.of(step)[field] === 'stuck';
+      if (isStuck && !fitsStep(received, progress.of(step))) {
+        const message =
+          'ignored an operator action: only the resolve of a pivot has an outcome, and it needs one';
+        return log.warn(message, { ...ids, step, action });
+      }
       if (isStuck) inbox.get(step)?.push(received);
       // A stored action was accepted for another run's stuck call. This run's writes keep it through a restore.
       if (isStuck || (inbox.has(step) && isStoredAction(payload))) remember(step, [received]);

@@ -2,6 +2,9 @@
 import { once } from 'node:events';
 import type { WorkflowHandle } from '@temporalio/client';
 import { repairWorkflowId } from '../../../src/saga/common/index.ts';
+import { pending } from '../../../src/saga/model/index.ts';
+import type { SaleRig } from '../../support/sale-rig.ts';
+import { broken, taken } from '../../support/sale-services.ts';
 import { gate, soldOut } from '../../support/tour-rig.ts';
 import type { TourRig } from '../../support/tour-rig.ts';
 import { independentTourSaga } from '../../support/tour-workflows.ts';
@@ -113,4 +116,62 @@ export const TOUR_RECORDINGS: Readonly<Record<string, Play>> = {
   },
   'after-commit-retried': stuckMail('retry'),
   'after-commit-resolved': stuckMail('resolve'),
+};
+
+type SalePlay = (rig: SaleRig) => Promise<WorkflowHandle>;
+
+const stuckPivot =
+  (action: 'retry' | 'resolve', outcome?: 'done' | 'refused'): SalePlay =>
+  async (rig) => {
+    const sale = await rig.start({ register: (nth) => nth === 1 && broken() });
+    await sale.untilStuck();
+    await sale.act(action, outcome);
+    return sale.own;
+  };
+
+const repairedPivot =
+  (end?: () => unknown): SalePlay =>
+  async (rig) => {
+    const sale = await rig.inPivot(end);
+    await sale.own.terminate();
+    await sale.cancel();
+    await sale.untilCalled('register', 2);
+    sale.open();
+    return sale.repair;
+  };
+
+/** Those of a saga's own workflow are also recorded with local steps. */
+export const SALE_RECORDINGS: Readonly<Record<string, SalePlay>> = {
+  'pivot-confirmed': async (rig) => (await rig.start()).own,
+  'pivot-rejected': async (rig) => (await rig.start({ register: taken })).own,
+  'pivot-cancelled-before': async (rig) => {
+    const zone = gate();
+    const sale = await rig.start({ zone: zone.pass });
+    await sale.untilCalled('zone');
+    await sale.cancel();
+    zone.open();
+    return sale.own;
+  },
+  'pivot-cancelled-too-late': async (rig) => {
+    const sale = await rig.inPivot();
+    await sale.cancel();
+    sale.open();
+    return sale.own;
+  },
+  'pivot-after-a-wait': async (rig) => {
+    const sale = await rig.start({ register: (nth) => nth === 1 && pending() });
+    await until(async () => (await rig.sales.waitingRow('me', sale.id)) !== undefined);
+    await rig.sales.wake('me', sale.id);
+    return sale.own;
+  },
+  'pivot-retried': stuckPivot('retry'),
+  'pivot-resolved-as-done': stuckPivot('resolve', 'done'),
+  'pivot-resolved-as-refused': stuckPivot('resolve', 'refused'),
+  'pivot-repaired': repairedPivot(),
+  'pivot-repaired-and-rejected': repairedPivot(taken),
+  'after-commit-with-one-export': async (rig) => {
+    const sale = await rig.start();
+    await sale.end();
+    return rig.client.workflow.getHandle(`after-${sale.id}`);
+  },
 };

@@ -4,7 +4,7 @@ import type { SagaRef } from '../../common/index.ts';
 import { Overloaded } from '../../postgres/errors.ts';
 import type { OpenSaga } from '../../postgres/store.ts';
 import { isSaga, withAfterCommit } from '../bind.ts';
-import type { BoundSaga, BoundWorkflow, SagaRuntime } from '../bound-saga.ts';
+import type { AnySaga, BoundWorkflow, SagaRuntime } from '../bound-saga.ts';
 import { isEngineUnavailable } from '../temporal/errors.ts';
 import { withoutBacklog } from './backlog.ts';
 import type { Check } from './backlog.ts';
@@ -44,7 +44,7 @@ export interface MaintenanceOptions {
  * await reconcileOnce([trips], { untouchedSeconds: 0 }); // { repairing: 1, running: 4 }
  */
 export async function reconcileOnce(
-  sagas: readonly (BoundSaga | BoundWorkflow)[],
+  sagas: readonly (AnySaga | BoundWorkflow)[],
   options: MaintenanceOptions = {},
 ): Promise<Record<string, number>> {
   const { untouchedSeconds = 20, onRecovered, isStoreDown, log = console, checkIn } = options;
