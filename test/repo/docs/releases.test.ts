@@ -10,7 +10,7 @@ const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
 
 describe('the manual:', () => {
   it('names an older release only on the upgrade page', () => {
-    const rows = read(UPGRADE_PAGE).matchAll(/^\| (\d+\.\d+\.\d+)\b/gm);
+    const rows = read('CHANGELOG.md').matchAll(/^\| (\d+\.\d+\.\d+)\b/gm);
     const older = new Set([...rows].map(([, release]) => release));
     const pages = ['README.md', ...filesBelow('docs')].filter(
       (file) => file.endsWith('.md') && file !== UPGRADE_PAGE,
