@@ -216,7 +216,7 @@ describe('the money of an order of 3000', () => {
   describe('after a resolve that is linked with a dashboard refund of its amount is one refund:', () => {
     table(stuckRefund, [
       [
-        'the example in docs/architecture.md',
+        'the example in INTERNALS.md',
         [(s) => s.resolveRefund(), PAID],
         [(s) => s.dashboardRefund(1_000), PAID],
         [(s) => s.refundEnds('failed'), UNTOUCHED],
