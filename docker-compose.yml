@@ -27,7 +27,7 @@ x-keeps-running: &keeps-running
 x-process: &process
   <<: *keeps-running
   # Only `migrate` builds it, and the others wait for that. Parallel builds would race for the name.
-  image: order-saga:0.9.0
+  image: order-saga:0.10.0
   pull_policy: never
   # Reaps children and forwards signals, even to a process that has no handler yet.
   init: true
