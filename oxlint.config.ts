@@ -100,7 +100,7 @@ const RULES_WITH_TYPES: Rules = {
 const WITHOUT_TYPES = [
   '**/*.js',
   // These have their own tsconfig.json, and the library is not installed there. `npm run typecheck` covers them.
-  'examples/{subscription,trip}/**',
+  'examples/{domain-sale,subscription,trip}/**',
   // The package tests install and compile these.
   'test/e2e/packages/projects/**',
 ];

@@ -40,7 +40,7 @@ const RULES: Record<string, { reports: readonly Planted[]; allows: readonly Plan
       ['src/saga/worker', value('~/src/saga/client/index.ts')],
       ['src/saga/common', value('~/src/saga/postgres/store.ts')],
       ['src/cli', value('~/src/client-side/a.ts')],
-      ...['storefront', 'subscription', 'trip'].map((name): Planted => [
+      ...['domain-sale', 'storefront', 'subscription', 'trip'].map((name): Planted => [
         `examples/${name}`,
         value('~/src/client/index.ts'),
       ]),

@@ -61,9 +61,12 @@ export function openPersistentCalls(
       const { step } = received;
       const isStuck = inbox.has(step) && progress.of(step)[field] === 'stuck';
       if (isStuck && !fitsStep(received, progress.of(step))) {
-        const message =
-          'ignored an operator action: only the resolve of a pivot has an outcome, and it needs one';
-        return log.warn(message, { ...ids, step, action });
+        log.warn('ignored an operator action: `outcome` is missing, or is not for this call', {
+          ...ids,
+          step,
+          action,
+        });
+        return;
       }
       if (isStuck) inbox.get(step)?.push(received);
       // A stored action was accepted for another run's stuck call. This run's writes keep it through a restore.
