@@ -185,7 +185,7 @@ export const OPERATOR_MUTANTS: readonly TestMutant[] = [
     edits: [
       {
         file: 'src/saga/client/recovery/run-facts.ts',
-        find: " || (step[persistent] !== 'stuck' && !isStoredAction(payload))",
+        find: ' || (!isAccepted && !isStoredAction(payload))',
         replace: '',
       },
     ],

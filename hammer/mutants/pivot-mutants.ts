@@ -2,7 +2,7 @@ import type { TestMutant, Tests } from './mutant.ts';
 
 const pivot = (grep: string): Tests => ({
   files: ['test/saga/pivot.test.ts'],
-  grep: `with one export ${grep}`,
+  grep,
 });
 
 const WRITES = 'src/saga/postgres/state-writes.ts';
@@ -12,7 +12,7 @@ export const PIVOT_MUTANTS: readonly TestMutant[] = [
   {
     name: 'an abort that trusts an earlier write of the histories',
     mistake: 'no restore comes between two transactions',
-    tests: pivot('ends as its service says after a terminate, and a restore'),
+    tests: pivot('a restore of Postgres just before the decision'),
     edits: [
       {
         file: WRITES,
@@ -24,7 +24,7 @@ export const PIVOT_MUTANTS: readonly TestMutant[] = [
   {
     name: 'an abort that stores its steps beside an open pivot',
     mistake: 'a pending compensation decides nothing',
-    tests: pivot('ends as its service says after a terminate during'),
+    tests: pivot('is not repeated by a repair'),
     edits: [
       { file: WRITES, find: 'if (row && pivotIn(steps)) {', replace: 'if (row) {' },
       { file: WRITES, find: '{ steps: forward }', replace: '{ steps: steps ?? forward }' },
@@ -33,7 +33,7 @@ export const PIVOT_MUTANTS: readonly TestMutant[] = [
   {
     name: 'a cancel stops the commit after a pivot',
     mistake: 'a stored cancel always comes in time',
-    tests: pivot('ends as its service says after a cancel'),
+    tests: pivot('is stuck after an undeclared failure'),
     edits: [{ file: WRITES, find: ' && !pivotIn(write.steps)', replace: '' }],
   },
   {
@@ -47,7 +47,7 @@ export const PIVOT_MUTANTS: readonly TestMutant[] = [
     mistake: 'a compensation follows every rejection',
     tests: {
       files: ['test/saga/pivot-contract.test.ts'],
-      grep: 'a forward-only step whose call arrives',
+      grep: 'a forward-only step',
     },
     edits: [
       {
