@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { ApplicationFailure } from '@temporalio/common';
 import type { StepAttempt } from '../../src/saga/model/index.ts';
-import { nothingHappened, remoteStep } from '../../src/saga/participant/index.ts';
+import { nothingHappened, remotePivot, remoteStep } from '../../src/saga/participant/index.ts';
 import type { RemoteParty } from '../../src/saga/participant/index.ts';
 import { migrate } from '../../src/saga/postgres/index.ts';
 import { createDatabase } from '../support/postgres.ts';
@@ -274,6 +274,52 @@ describe('remoteStep', () => {
       assert.deepEqual([arrived.vendor.live(), gone.vendor.live()], [1, 0]);
     });
   }
+
+  it('takes no other failure for the confirmation of such a rejection', async () => {
+    const { vendor, key, lose, faults, run, pass } = open('keys');
+    await lose('request');
+    faults.push(soldOut, () => Promise.reject(ApplicationFailure.nonRetryable('bad credentials')));
+    await assert.rejects(run('room', FINAL), SETTLING);
+    await vendor.book(key);
+    await pass('61 s');
+
+    await assert.rejects(run('room', FINAL), { nonRetryable: true, message: 'bad credentials' });
+
+    assert.deepEqual(await run('room', FINAL), { ref: 'B0' });
+  });
+
+  it('tells an operator of such a rejection, if the key has expired before its confirmation', async () => {
+    const { lose, faults, run, pass } = open('keys');
+    await lose('request');
+    faults.push(soldOut);
+    await assert.rejects(run('room', FINAL), SETTLING);
+
+    await pass('1 hour');
+
+    await assert.rejects(run('room', FINAL), {
+      nonRetryable: true,
+      message: /repeat was rejected.*SoldOut/,
+    });
+  });
+
+  it('makes a pivot from an instance of a class', async () => {
+    class Registry {
+      readonly #ref = 'R1';
+      run() {
+        return Promise.resolve(this.#ref);
+      }
+    }
+    const attempt = { signal: new AbortController().signal, retryDelayMs: () => 1 };
+
+    assert.equal(
+      await remotePivot(database.pool, new Registry())({ key: randomUUID() }, attempt),
+      'R1',
+    );
+    assert.throws(
+      () => remotePivot(database.pool, {} as never),
+      /remotePivot needs the function `run`/,
+    );
+  });
 
   it('also holds it back for a call that has begun later', async () => {
     const { faults, run } = open('keys');

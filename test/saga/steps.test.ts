@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ApplicationFailure } from '@temporalio/common';
 import { once } from 'node:events';
 import { expectBug } from '../support/bugs.ts';
 import { replay } from '../support/replay.ts';
@@ -72,6 +73,16 @@ describe('a saga’s steps', () => {
     assert.equal((await tour.response()).reason, 'cancelled');
     assert.deepEqual(compensations(tour.calls), ['car', 'ticket#a', 'hotel', 'flight']);
     assert.deepEqual((await tour.view()).steps[0]?.details, { ref: 'ref-flight' });
+  });
+
+  it('survive an error whose text has half of a surrogate pair', async () => {
+    const half = '😀'.slice(0, 1);
+    const errors = [new Error(half), ApplicationFailure.create({ cause: new Error(half) })];
+    const tour = await rig.start({
+      flight: () => errors.length > 0 && Promise.reject(errors.pop()!),
+    });
+
+    assert.equal((await tour.response()).status, 201);
   });
 
   it('end with the saga’s own reason', async () => {

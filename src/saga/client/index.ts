@@ -3,6 +3,7 @@ export { pending } from '../common/index.ts';
 export type {
   Limits,
   Pending,
+  PivotOutcome,
   SagaDefinition,
   SagaOutcome,
   SagaStatus,
@@ -14,7 +15,7 @@ export type {
 export { bindWorkflow } from './bind-workflow.ts';
 export type { WorkflowOptions } from './workflow-runtime.ts';
 export { bindSaga } from './bind.ts';
-export type { BoundSaga, BoundWorkflow } from './bound-saga.ts';
+export type { AnySaga, BoundSaga, BoundWorkflow } from './bound-saga.ts';
 export { EngineUnavailable } from './temporal/errors.ts';
 export type { RowOptions } from './start/idempotent-start.ts';
 export type { AnswerOptions } from './start/respond.ts';

@@ -45,7 +45,9 @@ export async function runAttempt<T>(
       return { signal: controller.signal, retryDelayMs, timeoutMs: limitMs };
     }, toFailure);
   } catch (error) {
-    throw toFailure(error);
+    const failure = toFailure(error);
+    makeWellFormed(failure);
+    throw failure;
   } finally {
     clearTimeout(timer);
     clearInterval(beat);
@@ -82,4 +84,12 @@ export async function runAttempt<T>(
       info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs + elapsedMs();
     return allowedDelayMs(requestedMs, deadlineMs - spentMs, deadlineMs);
   }
+}
+
+/** Half of a surrogate pair, as in a truncated text, would end the worker: the SDK's core cannot decode such a failure. */
+function makeWellFormed(error: unknown): void {
+  if (!(error instanceof Error)) return;
+  if (error.stack?.isWellFormed() === false) error.stack = error.stack.toWellFormed();
+  if (!error.message.isWellFormed()) error.message = error.message.toWellFormed();
+  makeWellFormed(error.cause);
 }
