@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { accountOf } from '../../src/domain/account/account.ts';
 import { allocate } from '../../src/domain/account/allocation/allocate.ts';
 import { dueOfResolve } from '../../src/domain/account/allocation/held-resolves.ts';
 import { Story } from './money-story.ts';
@@ -225,5 +227,26 @@ describe('a held resolve of the compensation of an order of 3000', () => {
       [true, false].map((isStale) => dueOfResolve(allocation, undefined, { isStale })?.amount),
       [3_000, 0],
     );
+  });
+});
+
+describe('the account of an order with many holds and dashboard refunds', () => {
+  function timesParsed(count: number): number {
+    const story = held(...Array.from({ length: count }, () => 100));
+    for (let made = 0; made < count; made += 1) story.dashboardRefund(1);
+    // A read from Postgres has new objects.
+    const facts = structuredClone(story.facts);
+    const parse = mock.method(Date, 'parse');
+    try {
+      assert.equal(accountOf(facts, ({ id }) => id).debts.length, count);
+      return parse.mock.callCount();
+    } finally {
+      parse.mock.restore();
+    }
+  }
+
+  it('does not parse each refund’s times again for each hold', () => {
+    const [few, many] = [timesParsed(3), timesParsed(30)];
+    assert.ok(many < 20 * few, `ten times as many took ${many} parses, up from ${few}`);
   });
 });

@@ -128,7 +128,8 @@ function dueOf(
   if (sent ? sent.status === 'pending' : own.isWaiting)
     return { amount: 0, isPaid: false, isPending: true };
 
-  const isUnnamed = ({ id }: ReportedRefund): boolean => !own.inAdditionTo?.includes(id);
+  const named = new Set(own.inAdditionTo);
+  const isUnnamed = ({ id }: ReportedRefund): boolean => !named.has(id);
   const later = take(free.refunds, joinable.get(own.id)?.filter(isUnnamed) ?? [], own.amount);
   const disputed = Math.min(free.disputed, own.amount - totalOf(later));
   const rest = own.amount - totalOf(later) - disputed;
@@ -184,9 +185,12 @@ function take(
   wanted: number,
 ): Part[] {
   const parts: Part[] = [];
+  let rest = wanted;
   for (const { id } of candidates) {
-    const amount = Math.min(free.get(id) ?? 0, wanted - totalOf(parts));
-    if (amount > 0) parts.push({ id, amount });
+    const amount = Math.min(free.get(id) ?? 0, rest);
+    if (amount <= 0) continue;
+    parts.push({ id, amount });
+    rest -= amount;
   }
   return parts;
 }

@@ -115,14 +115,29 @@ export const providerRefundsOf = (record: PaymentRecord | null): ReportedRefund[
 const oldestFirst = (one: ReportedRefund, other: ReportedRefund): number =>
   Date.parse(one.createdAt) - Date.parse(other.createdAt);
 
-/** The account calls this for each own refund, so it sorts only the few that remain. */
+/** Returns the dashboard refunds that came after a time, oldest first. */
 export function dashboardRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
-  return (record?.view.providerRefunds ?? [])
-    .filter(isDashboardRefund)
-    .filter(
-      ({ id, createdAt }) =>
-        Date.parse(record?.seenAt[id] ?? createdAt) > since.getTime() &&
-        Date.parse(createdAt) > since.getTime() - CLOCK_SKEW_MS,
-    )
-    .sort(oldestFirst);
+  if (record === null) return [];
+  const sinceMs = since.getTime();
+  return datedRefunds
+    .getOrInsertComputed(record, datedRefundsOf)
+    .filter(({ seenMs, createdMs }) => seenMs > sinceMs && createdMs > sinceMs - CLOCK_SKEW_MS)
+    .map(({ refund }) => refund);
 }
+
+interface DatedRefund {
+  readonly refund: ReportedRefund;
+  readonly createdMs: number;
+  readonly seenMs: number;
+}
+
+/** The account asks for these once per own refund, and a record never changes. */
+const datedRefunds = new WeakMap<PaymentRecord, readonly DatedRefund[]>();
+
+const datedRefundsOf = (record: PaymentRecord): DatedRefund[] =>
+  providerRefundsOf(record)
+    .filter(isDashboardRefund)
+    .map((refund) => {
+      const createdMs = Date.parse(refund.createdAt);
+      return { refund, createdMs, seenMs: seenAtMs(record, refund.id) ?? createdMs };
+    });
