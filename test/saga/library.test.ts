@@ -176,7 +176,7 @@ describe('the library with its defaults', () => {
     it('migrates once, however many ask', async () => {
       const applied = await Promise.all([1, 2, 3].map(() => migrate(empty.pool)));
 
-      assert.deepEqual(applied.flat().sort(), [1, 2, 3, 4]);
+      assert.deepEqual(applied.flat().sort(), [1, 2, 3, 4, 5]);
     });
   });
 
