@@ -119,8 +119,9 @@ const oldestFirst = (one: ReportedRefund, other: ReportedRefund): number =>
 export function dashboardRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
   if (record === null) return [];
   const sinceMs = since.getTime();
-  return datedRefunds
-    .getOrInsertComputed(record, datedRefundsOf)
+  const dated = datedRefunds.get(record) ?? datedRefundsOf(record);
+  datedRefunds.set(record, dated);
+  return dated
     .filter(({ seenMs, createdMs }) => seenMs > sinceMs && createdMs > sinceMs - CLOCK_SKEW_MS)
     .map(({ refund }) => refund);
 }
