@@ -15,7 +15,7 @@ import { apiClient, probe } from '../../support/wire.ts';
 import { openTerminal, stop } from './reader.ts';
 
 const WORKFLOW = { file: 'src/workflows/place-order.ts', at: "await saga.step('inventory'" };
-const ACTIVITY = { file: 'src/activities/payment.ts', at: 'const body = { orderId, amount' };
+const ACTIVITY = { file: 'src/activities/payment.ts', at: 'const { paymentCustomer, returnUrl' };
 const FAKE_ACTIVITY = { file: 'test/support/world.ts', at: 'const instead = ' };
 type Place = typeof WORKFLOW;
 

@@ -115,30 +115,16 @@ export const providerRefundsOf = (record: PaymentRecord | null): ReportedRefund[
 const oldestFirst = (one: ReportedRefund, other: ReportedRefund): number =>
   Date.parse(one.createdAt) - Date.parse(other.createdAt);
 
-/** Returns the dashboard refunds that came after a time, oldest first. */
+/** Returns the dashboard refunds that came after a time, oldest first. The account calls this for each own refund. */
 export function dashboardRefundsSince(record: PaymentRecord | null, since: Date): ReportedRefund[] {
-  if (record === null) return [];
   const sinceMs = since.getTime();
-  const dated = datedRefunds.get(record) ?? datedRefundsOf(record);
-  datedRefunds.set(record, dated);
-  return dated
-    .filter(({ seenMs, createdMs }) => seenMs > sinceMs && createdMs > sinceMs - CLOCK_SKEW_MS)
+  return (record?.view.providerRefunds ?? [])
+    .filter(isDashboardRefund)
+    .map((refund) => ({ refund, createdMs: Date.parse(refund.createdAt) }))
+    .filter(
+      ({ refund, createdMs }) =>
+        createdMs > sinceMs - CLOCK_SKEW_MS && (seenAtMs(record, refund.id) ?? createdMs) > sinceMs,
+    )
+    .sort((one, other) => one.createdMs - other.createdMs)
     .map(({ refund }) => refund);
 }
-
-interface DatedRefund {
-  readonly refund: ReportedRefund;
-  readonly createdMs: number;
-  readonly seenMs: number;
-}
-
-/** The account asks for these once per own refund, and a record never changes. */
-const datedRefunds = new WeakMap<PaymentRecord, readonly DatedRefund[]>();
-
-const datedRefundsOf = (record: PaymentRecord): DatedRefund[] =>
-  providerRefundsOf(record)
-    .filter(isDashboardRefund)
-    .map((refund) => {
-      const createdMs = Date.parse(refund.createdAt);
-      return { refund, createdMs, seenMs: seenAtMs(record, refund.id) ?? createdMs };
-    });
