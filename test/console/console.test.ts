@@ -367,7 +367,7 @@ describe('support console', function () {
     await page.reload();
     await act('Resolve', 'in the dashboard');
     await confirm('Pay outside');
-    await sees(main(), 'Pay $3.00 now, outside the provider');
+    await sees(main(), 'You took on $3.00', 'to pay outside the provider');
     assert.deepEqual(await paid(), [1_000, 200, 500]);
   });
 
