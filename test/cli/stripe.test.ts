@@ -173,6 +173,10 @@ describe('the command line, with Stripe and manual capture', () => {
   });
 
   it('finds nothing wrong with a withdrawn refund whose call has no result', async () => {
+    // The orders of the earlier tests need an operator.
+    const cases = async () =>
+      (await run('doctor')).out.match(/^\w+ +(?:orders|refunds|resolves) .*/gm);
+    const before = await cases();
     const orderId = orderIdOf(await submit('pm_card_visa'));
     const api = await stack.startApi({ ATTENTION_AFTER_SECONDS: '2', STEP_TIMEOUT_MS: '1000' });
     stripe.fail('refund', 'error-before', 100);
@@ -190,7 +194,7 @@ describe('the command line, with Stripe and manual capture', () => {
     const audit = await run('audit', '--from', '2020-01-01');
     assert.match(audit.out, /Orders: [1-9]/);
     assert.ok(!audit.out.includes(orderId), audit.out);
-    assert.doesNotMatch((await run('doctor')).out, /^\w+ +(?:refunds|resolves) +(?! |none)/m);
+    assert.deepEqual([before?.length, await cases()], [3, before]);
   });
 
   it('checks the key, the settings and the webhook secret', async () => {
