@@ -7,6 +7,7 @@ import type { Project } from '../../support/packages.ts';
 import { createDatabase } from '../../support/postgres.ts';
 import { execute } from '../../support/process.ts';
 
+/** Its versions of Prisma are exact, because the CLI refuses newer ORM packages than its own. */
 const SOURCE = join(import.meta.dirname, 'projects/prisma');
 
 describe('@order-saga/core, in a project with Prisma 8 and without `strict`,', function () {

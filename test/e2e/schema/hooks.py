@@ -23,7 +23,7 @@ def before_call(context, case, kwargs):
     if is_refund and (body.get("items") or body.get("amount") == 0):
         # Only a restock may name units, or move no money.
         body = {**body, "restock": True}
-    if is_refund and body.get("items") and "amount" not in body:
+    if is_refund and body.get("items") and body.get("amount") is None:
         # A return of named units states its money.
         body = {**body, "amount": 0}
     if is_refund and body.get("replaces") and body.get("amount") == 0:
@@ -38,6 +38,10 @@ def before_call(context, case, kwargs):
     if case.path.endswith("/resolve") and isinstance(body, dict) and body.get("amount"):
         # Only a payment outside has an amount.
         body = {**body, "paidOutside": True}
+    if isinstance(body, dict) and body.get("amount") is None:
+        # Without an amount, a null could be a lost value, and would mean everything.
+        lost = ("amount", "replaces", "items") if is_refund else ("amount",) if body.get("paidOutside") else ()
+        body = {name: field for name, field in body.items() if name not in lost or field is not None}
     if isinstance(body, dict) and body.get("bulk") and body.get("liftHold"):
         # A bulk retry lifts no hold.
         body = {**body, "liftHold": False}

@@ -45,7 +45,7 @@ export async function startLocalstripe(): Promise<StandIn> {
     void text(incoming).then((form) => {
       const fields = form.split('&');
       const body = fields
-        .filter((field) => !/^(?:allowed_payment_method_types|return_url)/.test(field))
+        .filter((field) => !/^(?:allowed_payment_method_types|return_url|description)/.test(field))
         .join('&');
       const { method, url: path } = incoming;
       const headers = { ...incoming.headers, 'content-length': Buffer.byteLength(body) };
