@@ -147,7 +147,11 @@ describe('faults: idempotency keys race, expire or are abandoned', () => {
 
   it('holds neither a transaction nor a connection for clients that do not read', async () => {
     const order = await rig.post(ORDER, { headers: WAIT });
-    const descriptors = async () => (await readdir(`/proc/${rig.roles.api.pid()}/fd`)).length;
+    // The pool keeps its idle connections for minutes, so those do not count.
+    const pooled = `select from pg_stat_activity where application_name like 'order-saga api %' and state = 'idle'`;
+    const descriptors = async () =>
+      (await readdir(`/proc/${rig.roles.api.pid()}/fd`)).length -
+      (await rig.ordersPool.query(pooled)).rows.length;
     const before = await descriptors();
     const get = (path: string): string =>
       `GET ${path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer demo-token\r\n\r\n`;
