@@ -921,6 +921,30 @@ describe('the payment mirror of an order of ¥1,000', () => {
       assert.deepEqual([pages, (await read(id)).amountRefunded], [4, 200]);
     });
 
+    it('takes the feed’s changes in turn while other requests keep its queue from emptying', async () => {
+      const [busy, changed] = [await order(), await order()];
+      const tried: string[] = [];
+      const server = await startServer((_request, response) => {
+        const changes = tried.length === 1 ? [{ orderId: changed }] : [];
+        response.end(JSON.stringify({ changes, cursor: String(tried.length), hasMore: false }));
+      });
+      const refresh = async ({ id }: { id: string }) => {
+        tried.push(id);
+        if (id === busy && tried.length < 10) await mirror.store.requestRead(busy);
+        return true;
+      };
+      const payment = { url: server.url };
+      const given = { payment, store: mirror.store, updates: { refresh }, everySeconds: 0 };
+      await mirror.store.requestRead(busy);
+
+      await readChangesOnce(given as unknown as ChangeFeed, new AbortController().signal).finally(
+        server.close,
+      );
+
+      assert.deepEqual(new Set(tried.slice(0, 3)), new Set([busy, changed]));
+      assert.equal((await database.pool.query('table payment_reads')).rowCount, 0);
+    });
+
     it('reads a view again once a refund that a restore has lost is rebuilt', async () => {
       const id = await order();
       const refundId = id.replace('ORD', 'REF');

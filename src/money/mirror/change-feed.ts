@@ -43,17 +43,32 @@ export function followChanges(feed: ChangeFeed, signal: AbortSignal): Promise<vo
 
 /** Rounds are safe to overlap. A payment that cannot be read holds up neither the cursor nor the other payments. */
 export async function readChangesOnce(feed: ChangeFeed, signal: AbortSignal): Promise<void> {
-  try {
-    await readPages(feed, signal);
-  } finally {
-    await Promise.all([feed.store.requestOutdated(), feed.store.correctFutureRefunds()]);
-    while (!signal.aborted) {
-      const due = await feed.store.takeDue(BATCH);
-      const results = await Promise.all(due.map((one) => read(feed, one)));
-      // If all have failed, the service is probably down.
-      if (!results.includes(true)) break;
+  let hasBacklog: boolean;
+  do {
+    try {
+      await readPages(feed, signal);
+    } finally {
+      await Promise.all([feed.store.requestOutdated(), feed.store.correctFutureRefunds()]);
+      hasBacklog = await readDue(feed, signal);
     }
+  } while (hasBacklog);
+}
+
+/**
+ * Makes due reads for at most one interval. Operators request reads too, so the feed cannot wait for an empty queue.
+ *
+ * @returns true if the time was up first.
+ */
+async function readDue(feed: ChangeFeed, signal: AbortSignal): Promise<boolean> {
+  const end = performance.now() + feed.everySeconds * 1_000;
+  while (!signal.aborted) {
+    const due = await feed.store.takeDue(BATCH);
+    const results = await Promise.all(due.map((one) => read(feed, one)));
+    // If all have failed, the service is probably down.
+    if (!results.includes(true)) break;
+    if (performance.now() >= end) return true;
   }
+  return false;
 }
 
 async function readPages({ payment, store }: ChangeFeed, signal: AbortSignal): Promise<void> {
