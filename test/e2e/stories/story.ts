@@ -100,8 +100,11 @@ export class Story {
     if (isSoldOut) this.requested = CHARGE;
     const { json } = await this.stack.post(order, { headers: { prefer: 'respond-async' } });
     this.orderId = String(json['orderId']);
+    await until(async () => {
+      const { status, nextAction } = (await this.stack.get(this.path)).json;
+      return beginning === 'stuck' ? Boolean(nextAction) : status !== 'processing';
+    });
     if (beginning !== 'stuck') return this.untilCalm();
-    await until(async () => Boolean((await this.stack.get(this.path)).json['nextAction']));
     await this.whileRejecting(() => this.atProvider('payment-result', { status: 'succeeded' }));
   }
 
@@ -142,30 +145,25 @@ export class Story {
 
   /** Waits until the order has read its payment, and nothing more happens by itself. */
   async untilCalm(): Promise<void> {
-    await until(
-      async () => {
-        const earlier = this.page;
-        const { json } = await this.stack.get(this.path);
-        const order = json as unknown as OrderDocument;
-        this.page = { ...earlier, order };
-        if (order.status === 'processing' || order.status === 'compensating') return false;
-        const [payment, { json: listed }] = await Promise.all([
-          this.stack.payment.json(`/charges/${this.orderId}:pay`),
-          this.stack.get(`${this.path}/refunds`),
-        ]);
-        this.payment = payment as unknown as Payment;
-        this.page = { ...this.page, refunds: listed['refunds'] as RefundDocument[] };
-        // The documents are read one by one, so only a repeat shows that they belong together.
-        return (await this.#isRead()) && !this.#isBusy() && isDeepStrictEqual(this.page, earlier);
-      },
-      40_000,
-      'the order is calm',
-    );
+    await until(() => this.#isCalm(), undefined, 'the order is calm');
     const { json } = await this.stack.get(`${this.path}/movements`);
     this.page = { ...this.page, movements: json['movements'] as Movement[] };
   }
 
+  async #isCalm(): Promise<boolean> {
+    // This wait leaves the API alone, whose process also has the worker that must make the read.
+    await until(() => this.#isRead(), undefined, 'the order has read its payment');
+    const earlier = this.page;
+    const order = (await this.stack.get(this.path)).json as unknown as OrderDocument;
+    const { json } = await this.stack.get(`${this.path}/refunds`);
+    this.page = { ...earlier, order, refunds: json['refunds'] as RefundDocument[] };
+    // Only a repeat shows that the documents belong together, and to the payment that was read between them.
+    return !this.#isBusy() && isDeepStrictEqual(this.page, earlier);
+  }
+
   async #isRead(): Promise<boolean> {
+    const payment = await this.stack.payment.json(`/charges/${this.orderId}:pay`);
+    this.payment = payment as unknown as Payment;
     const { rows } = await this.stack.ordersPool.query<{ view: Payment }>(
       'select view from order_payments where order_id = $1',
       [this.orderId],
@@ -187,6 +185,8 @@ export class Story {
     const isRunning = (one: RefundDocument): boolean =>
       one.status === 'pending' && one.steps.length > 0 && !isStopped(one.debt) && !isWaiting(one);
     return (
+      order.status === 'processing' ||
+      order.status === 'compensating' ||
       (order.status === 'needs_attention' && !isStopped(debtOfPayment(order))) ||
       refunds.some(isRunning) ||
       callsOf(this.page).some((call) => openRetryOf(call) && call.debt?.next.do !== 'wait') ||
