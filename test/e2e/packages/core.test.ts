@@ -19,7 +19,8 @@ import { sharedTemporal } from '../../support/temporal.ts';
 import { until } from '../../support/until.ts';
 
 describe('@order-saga/core, installed in the subscription example,', function () {
-  this.timeout(300_000);
+  // The kit checks 56 failure points, which can take over 5 minutes beside the other groups.
+  this.timeout(900_000);
   this.bail(true);
   let project: Project;
   let tarball: string;
